@@ -13,6 +13,8 @@
 struct outlet_options online_check_sink_options(const struct program *program, size_t index)
 {
     const struct config_sink *sink = &program->config->sinks[index];
+    struct leat_sink_input input = graph_sink_input(program->graph, index);
+    input.only_reads = true;
     return (struct outlet_options){
         .plugin = program_outlet(program, index),
         .parameters = program_outlet_parameters(program, index),
@@ -23,19 +25,28 @@ struct outlet_options online_check_sink_options(const struct program *program, s
         .delivery = sink->delivery,
         .pattern_feed = graph_pattern_feed(program->graph, graph_find(program->graph, sink->name)),
         .time_zone = {program->config->time_zone, program->config->zone},
+        .input = input,
         .clock = clock_system(),
         .warnings = program->warnings,
     };
 }
 
-/* Only these plugins have changed what they store. The sink reports any error that stays. */
+static bool compares_keys(const struct outlet_options *options)
+{
+    return options->parameters != NULL && outlet_declares(options->plugin, "upsert") &&
+           parameters_is_given(options->parameters, "upsert") && !options->input.same_key &&
+           options->input.key.count > 0;
+}
+
+/* Only these sinks have changed what they store. The sink reports any error that stays. */
 static enum status ask_for_changed_meanings(const struct program *program, struct error *error)
 {
     for (size_t i = 0; i < program->config->sink_count; i++) {
         const struct config_sink *sink = &program->config->sinks[i];
         struct outlet_options options = online_check_sink_options(program, i);
-        if (options.parameters == NULL || (strcmp(options.plugin->outlet.name, "postgresql") != 0 &&
-                                           strcmp(options.plugin->outlet.name, "mysql") != 0)) {
+        if (options.parameters == NULL ||
+            (strcmp(options.plugin->outlet.name, "postgresql") != 0 &&
+             strcmp(options.plugin->outlet.name, "mysql") != 0 && !compares_keys(&options))) {
             continue;
         }
         AUTO(text_list_finish) struct text_list texts = {0};
@@ -79,6 +90,24 @@ enum status online_check_parameters(const struct program *program, struct error 
     return STATUS_OK;
 }
 
+enum status online_check_primary_keys(const struct program *program, struct error *error)
+{
+    for (size_t i = 0; i < program->config->sink_count; i++) {
+        struct outlet_options options = online_check_sink_options(program, i);
+        struct outlet *outlet = NULL;
+        struct error why;
+        options.input.only_reads = false;
+        enum status status =
+            compares_keys(&options) ? outlet_open(&options, &outlet, &why) : STATUS_OK;
+        outlet_close(outlet);
+        if (status == STATUS_FATAL && why.code == ERROR_CONFIG) {
+            *error = why;
+            return error->status = STATUS_BAD_CONFIG;
+        }
+    }
+    return STATUS_OK;
+}
+
 static void note_unchecked(void *unchecked, const char *sink, const char *why)
 {
     (void)json_object_set_new(unchecked, sink, json_string(why));
@@ -91,6 +120,7 @@ static enum status check_sink(const struct program *program, size_t index, json_
     struct outlet_options options = online_check_sink_options(program, index);
     options.unchecked = note_unchecked;
     options.opaque = unchecked;
+    options.input.only_reads = false;
     struct outlet *outlet = NULL;
     struct error why;
     enum status status = outlet_open(&options, &outlet, &why);

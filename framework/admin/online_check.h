@@ -12,6 +12,9 @@ struct outlet_options online_check_sink_options(const struct program *program, s
 /** The part that needs no connection: each sink's plugin checks its parameters. Mistakes go to
  * those of the configuration, if it collects them. */
 enum status online_check_parameters(const struct program *program, struct error *error);
+/** Refuses an `upsert` whose table has a primary key with several writers. A run calls it before it
+ *  reads a record, so that the fix needs no reset. Any other error is left to the sink. */
+enum status online_check_primary_keys(const struct program *program, struct error *error);
 /** Finds what `run` would refuse when it starts or when its sinks connect. What the topology file
  * has wrong goes to `mistakes`, and the texts of advice.h to `advice`. The object `unchecked` gets
  * the reason for each sink whose service is not checked. STATUS_RETRY: a database cannot be reached

@@ -10,8 +10,6 @@
 
 #include <stdatomic.h>
 
-enum { DROPPED_NAME_LIMIT = 100 };
-
 /** What a format does. Each function may be NULL, and those that take a walk append to its
  *  output. */
 struct format_kind {
@@ -44,14 +42,12 @@ struct format {
     struct buffer frame;     /* What is written before the data. */
     enum cells cells;
     struct buffer writers; /* The formats that get its cells unchanged, as struct format *. */
-    atomic_ullong dropped[DROPPED_NAME_LIMIT]; /* The hashes of the names that were warned of. */
 };
 
 struct codec {
     struct walk walk;
     struct buffer key, value, headers; /* These hold the last record. */
     struct buffer previous;            /* It holds the result of a first step. */
-    struct warnings *warnings;
     struct codec_state *states;
     struct change change; /* Its operation is 0 unless the last record was a change event. */
     bool warned_of_keyless;

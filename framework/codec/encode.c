@@ -1,56 +1,35 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Encodes the key and the value of a record, with their frames. */
-#include "base/hash.h"
-#include "base/log.h"
+#include "base/wording.h"
 #include "codec/codec.h"
 #include "record/json/json.h"
 #include "record/utf8.h"
 
-#include <stdio.h>
-
 /* ---- Fields that the schema lacks ---- */
 
-/* Returns true for the first thread that brings a name, while there is room. */
-static bool is_new_name(struct format *format, leat_bytes name)
+static bool check_dropped(struct walk *walk, const struct format *format)
 {
-    unsigned long long hash = hash_table(name.data, name.size) | 1;
-    for (size_t i = 0; i < DROPPED_NAME_LIMIT; i++) {
-        unsigned long long held = atomic_load_explicit(&format->dropped[i], memory_order_relaxed);
-        if (held == 0 && atomic_compare_exchange_strong(&format->dropped[i], &held, hash)) {
-            return true;
-        }
-        if (held == hash) {
-            return false;
-        }
-    }
-    return false;
-}
-
-static void warn_of_dropped(const struct codec *codec, struct format *format, const char *node,
-                            bool key)
-{
-    const leat_json_field *names = (const void *)codec->walk.dropped.data;
-    for (size_t i = 0; i < codec->walk.dropped.size / sizeof *names; i++) {
-        if (!is_new_name(format, names[i].text)) {
+    const struct leat_names *ignored = format->options.ignored;
+    const leat_json_field *names = (const void *)walk->dropped.data;
+    for (size_t i = 0; i < walk->dropped.size / sizeof *names; i++) {
+        leat_bytes name;
+        (void)parse_string(walk, &names[i], &name);
+        if (ignored != NULL && leat_is_ignored(*ignored, name)) {
             continue;
         }
-        struct leat_excerpt name = leat_utf8_excerpt(names[i].text.data, names[i].text.size);
         /* The message may be the wrong one. */
         bool message = format_has(format->options.type, TAKES_MESSAGE);
-        char id[sizeof name + 16];
-        char text[sizeof name + 200];
-        (void)snprintf(id, sizeof id, "dropped:%s", name.text);
-        (void)snprintf(
-            text, sizeof text, "the field \"%s\" is dropped, because the %s's %s it%s%.100s",
-            name.text, key ? "key" : "value",
-            format_has(format->options.type, TAKES_COLUMNS) ? "columns lack" : "schema lacks",
-            message ? "; the message is " : "", message ? format->type->name : "");
-        if (codec->warnings != NULL) {
-            warnings_once(codec->warnings, node, id, "%s", text);
-        } else {
-            log_warn("format", "%s: %s", node, text);
-        }
+        return walk_fail(
+            walk, "%s%.100s the field \"%s\"; add it there, or %s", message ? "the message " : "",
+            message ? wording_format("%s lacks", format->type->name).text
+            : format_has(format->options.type, TAKES_COLUMNS) ? "the columns lack"
+                                                              : "the schema lacks",
+            leat_utf8_excerpt(name.data, name.size).text,
+            ignored == NULL ? "take it out of the record"
+                            : wording_either("list it in \"ignore\" of the sink",
+                                             "list it in ignore = ARRAY['...'] of the sink"));
     }
+    return true;
 }
 
 /* ---- Formats ---- */
@@ -106,8 +85,8 @@ bool encode_by_type(struct walk *walk, const struct format *format, leat_bytes d
 }
 
 /* `produce` writes to the topics of sources, whose formats may only be able to read. */
-static enum status encode_part(struct codec *codec, struct format *format, const char *node,
-                               bool key, leat_bytes *data, struct error *error)
+static enum status encode_part(struct codec *codec, struct format *format, bool key,
+                               leat_bytes *data, struct error *error)
 {
     if (format == NULL || format->kind->encode == NULL || data->data == NULL) {
         return STATUS_OK;
@@ -117,10 +96,10 @@ static enum status encode_part(struct codec *codec, struct format *format, const
     walk->cells = format->cells;
     walk->utc = format->options.utc;
     put_bytes(walk, format->frame.data, format->frame.size);
-    if (!begun || !format->kind->encode(walk, format, *data) || !walk_fits(walk)) {
+    if (!begun || !format->kind->encode(walk, format, *data) || !walk_fits(walk) ||
+        !check_dropped(walk, format)) {
         return codec_error(codec, format, key, "encoded", error);
     }
-    warn_of_dropped(codec, format, node, key);
     *data = codec_keep(codec, key ? &codec->key : &codec->value);
     return STATUS_OK;
 }
@@ -145,16 +124,16 @@ static bool lacks_column(struct codec *codec, const struct format *format,
     return false;
 }
 
-enum status codec_encode(struct codec *codec, struct formats formats, const char *node,
-                         leat_record *record, struct error *error)
+enum status codec_encode(struct codec *codec, struct formats formats, leat_record *record,
+                         struct error *error)
 {
     leat_bytes key = record->key;
     leat_bytes value = record->value;
     if (record->header_count > 0 && lacks_column(codec, formats.value, record)) {
         return codec_error(codec, formats.value, false, "encoded", error);
     }
-    if (encode_part(codec, formats.key, node, true, &key, error) != STATUS_OK ||
-        encode_part(codec, formats.value, node, false, &value, error) != STATUS_OK) {
+    if (encode_part(codec, formats.key, true, &key, error) != STATUS_OK ||
+        encode_part(codec, formats.value, false, &value, error) != STATUS_OK) {
         return STATUS_BAD_RECORD;
     }
     record->key = key;
@@ -170,12 +149,12 @@ static struct format *if_offline(struct format *format)
     return needs_schema && format->schema == NULL ? NULL : format;
 }
 
-enum status codec_round_trip(struct codec *codec, struct formats formats, const char *node,
-                             leat_record *record, struct error *error)
+enum status codec_round_trip(struct codec *codec, struct formats formats, leat_record *record,
+                             struct error *error)
 {
     leat_record result = *record;
     formats = (struct formats){if_offline(formats.key), if_offline(formats.value)};
-    if (codec_encode(codec, formats, node, &result, error) != STATUS_OK) {
+    if (codec_encode(codec, formats, &result, error) != STATUS_OK) {
         return STATUS_BAD_RECORD;
     }
     if (formats.key != NULL && result.key.data != NULL &&

@@ -100,11 +100,9 @@ void *codec_state(struct codec *codec, const struct format *format, size_t size,
     return entry->state;
 }
 
-struct codec *codec_create(struct warnings *warnings)
+struct codec *codec_create(void)
 {
-    struct codec *codec = memory_allocate(sizeof *codec);
-    codec->warnings = warnings;
-    return codec;
+    return memory_allocate(sizeof(struct codec));
 }
 
 void codec_destroy(struct codec *codec)

@@ -127,9 +127,10 @@ bool walk_enter_json(struct walk *walk, const leat_json_field *value, leat_json_
     return walk_spend(walk, value->text.size + 16) && walk_enter(walk);
 }
 
-static void drop(struct walk *walk, const leat_json_field *name)
+/* Nothing is lost with a field that is null. */
+static void drop(struct walk *walk, const leat_json_field *name, const leat_json_field *value)
 {
-    if (walk->dropped.size < 1000 * sizeof *name) {
+    if (value->kind != LEAT_JSON_NULL) {
         buffer_append(&walk->dropped, name, sizeof *name);
     }
 }
@@ -150,7 +151,7 @@ static void take_json_names(struct walk *walk, const struct type *type, leat_byt
         if (members[field - type->fields].kind == LEAT_JSON_ABSENT) {
             members[field - type->fields] = value;
         } else {
-            drop(walk, &name);
+            drop(walk, &name, &value);
         }
     }
 }
@@ -190,7 +191,7 @@ bool walk_enter_record(struct walk *walk, const struct type *type, const leat_js
         } else if (type->json_name_count > 0 && type_find_json_name(type, text) != NULL) {
             has_json_name = true;
         } else {
-            drop(walk, &name);
+            drop(walk, &name, &value);
         }
     }
     if (has_json_name) {

@@ -105,7 +105,7 @@ static bool view_record(struct batches *batches, const struct input *input, size
     *record = record_view(&buffered->record, input->topic, input->partition);
     if (formats_used(input->formats)) {
         struct error ignored;
-        batches->codec = batches->codec != NULL ? batches->codec : codec_create(NULL);
+        batches->codec = batches->codec != NULL ? batches->codec : codec_create();
         if (codec_decode(batches->codec, input->formats, buffered->schemas, record, &ignored) !=
             STATUS_OK) {
             return false;

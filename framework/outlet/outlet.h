@@ -23,6 +23,7 @@ struct outlet_options {
     enum config_delivery delivery;
     enum graph_pattern_feed pattern_feed;
     struct leat_time_zone time_zone;
+    struct leat_sink_input input;
     struct clock *clock;
     /** Adds to a count of the sink plugin; NULL = nobody counts. */
     void (*count)(void *opaque, const char *name, int64_t delta);

@@ -14,5 +14,5 @@ leat_room(task
         time/order.c time/scheduler.c time/sort_deletions.c time/sort_key.c time/sort_places.c time/sort_queue.c
         time/sort_tombstones.c time/sorting.c time/ticks.c time/timer.c time/timer_chains.c time/timer_heap.c time/timer_log.c
         warnings/guards.c warnings/input_end.c warnings/key_sample.c warnings/sink_rows.c
-        warnings/table_guard.c
+        warnings/duplicate_keys.c warnings/table_guard.c
     LINK leat_policy leat_metrics leat_json leat_topology leat_plugin leat_state leat_base)

@@ -106,7 +106,7 @@ void task_prepare_sinks(struct task *task)
     for (uint32_t i = 0; i < task->sub->node_count; i++) {
         uint32_t node = task->sub->nodes[i];
         if (task->codec == NULL && formats_used(sink_formats(task, node))) {
-            task->codec = codec_create(task->program->warnings);
+            task->codec = codec_create();
         }
         task->has_special_sink |= task->codec != NULL || has_topic_by(task, node);
     }
@@ -265,8 +265,8 @@ static enum status stage_special(struct task *task, uint32_t node, const leat_re
     struct error error;
     enum status status = STATUS_OK;
     if (task->codec != NULL &&
-        (task->round_trip ? codec_round_trip : codec_encode)(
-            task->codec, sink_formats(task, node), sink->name, &encoded, &error) != STATUS_OK) {
+        (task->round_trip ? codec_round_trip : codec_encode)(task->codec, sink_formats(task, node),
+                                                             &encoded, &error) != STATUS_OK) {
         status = STATUS_BAD_RECORD;
         error.code = ERROR_OPERATOR;
     } else if (chosen) {

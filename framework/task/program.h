@@ -2,7 +2,7 @@
 /*
  * A *program* is a topology file that is ready to run: its configuration, its graph of nodes, its
  * loaded plugins and their checked parameters. All workers share one, and create their tasks from
- * it. It is read-only except for `late`, `input_ends`, `shared` and `warnings`.
+ * it. It is read-only except for `late`, `input_ends`, `duplicate_keys`, `shared` and `warnings`.
  *
  * The *plan* (topology/plan.h) is what Leat derives from the operators' declarations, such as where
  * to sort or repartition. The nodes that it adds are called *parts*.
@@ -29,6 +29,7 @@ struct program {
     struct shared *shared;        /* This holds what all tasks share for each node (shared.h). */
     bool time_planned;            /* The graph includes how the operators use event time. */
     struct input_end *input_ends; /* See input_end.h. It may be NULL. */
+    struct duplicate_keys *duplicate_keys; /* See duplicate_keys.h. */
     /* If set, this receives the operator's declarations, and the operator's log lines are dropped.
        It is for a dry run, which calls an operator's init without input (dry_run.h). */
     struct declared *declaring;

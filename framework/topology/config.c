@@ -110,6 +110,7 @@ static enum status parse(struct config_reader *reader, const char *text, size_t 
     }
     if (status == STATUS_OK) {
         config_prune_for_try(reader, mode, true);
+        config_lift_ignore(reader);
         status = config_read_keys(reader, reader->root, config_keys, config, error);
     }
     if (status == STATUS_OK && hides_nodes(reader->root, config)) {

@@ -54,3 +54,13 @@ void graph_take_outlets(const struct graph_build *build)
         graph->outlets[graph->outlet_count++] = (struct graph_outlet){.node = i, .source = source};
     }
 }
+
+struct leat_sink_input graph_sink_input(const struct graph *graph, size_t sink)
+{
+    for (uint32_t i = 0; i < graph->outlet_count; i++) {
+        if (graph->nodes[graph->outlets[i].node].config_index == sink) {
+            return graph->outlets[i].input;
+        }
+    }
+    return (struct leat_sink_input){0};
+}

@@ -28,9 +28,14 @@ static void add(const char *node, const char *section, const char *kind, const s
         memory_text(view != NULL ? view : node), .is_generated = view != NULL};
 }
 
-/* A generated node outside of a view has the name of its statement, two underscores and a word. */
+/* A generated node outside of a view has the name of its statement, two underscores and a word.
+   Those of PRIMARY KEY have their sink in the place of a view. */
 static void find_owner(struct wording_statement *helper)
 {
+    const struct wording_statement *named = find(helper->name, strlen(helper->name));
+    if (helper->is_generated && named != NULL && strcmp(named->kind, "sink") == 0) {
+        helper->kind = named->kind;
+    }
     for (const char *at = helper->node; (at = strstr(at, "__")) != NULL; at++) {
         const struct wording_statement *owner = find(helper->node, (size_t)(at - helper->node));
         if (!helper->is_generated && owner != NULL) {

@@ -4,7 +4,7 @@ add_library(operators_sql_job OBJECT compiler.c declared_rows.c document.c dry_r
     over.c parse_queries.c parse_statements.c pitfalls.c print.c ranks.c relation.c select.c spellings.c statements.c
     table_joins.c table_keys.c types.c window_joins.c)
 target_sources(operators_sql_job PRIVATE dependencies.c dialect.c foreign_syntax.c keys.c lineage.c messages.c nested.c precision.c
-    row_fields.c sinks.c updates.c zones.c)
+    row_fields.c sink_keys.c sinks.c updates.c zones.c)
 target_sources(operators_sql_job PRIVATE parse_windows.c window_rows.c windows.c)
 target_sources(operators_sql_job PRIVATE limits.c parse_over.c top_n.c)
 set_target_properties(operators_sql_job PROPERTIES POSITION_INDEPENDENT_CODE ON C_VISIBILITY_PRESET hidden)

@@ -322,6 +322,10 @@ static void parse_sink(struct parser *parser, struct job_statement *statement)
     if (parser_take(parser, "partition")) {
         parser_expect(parser, "BY");
         statement->partition = parse_expression(parser, LEVEL_OR);
+    } else if (token_is(parser->token, "primary")) {
+        statement->primary_key_at = parser_advance(parser).at;
+        parser_expect(parser, "KEY");
+        statement->primary_key = job_parse_names(parser);
     }
 }
 

@@ -179,6 +179,14 @@ static void keep_best(const struct ranking *ranking, const struct order_term *te
         precision_keep_places(ranking->job, node, "row");
     }
     relation->rank_limit = relation->is_table ? limit : 0;
+    relation->partition = (struct names){0};
+    for (int i = 0; relation->is_table && i < ranking->key.count; i++) {
+        const struct column *column = scope_column(&scope, ranking->partition.items[i]);
+        *list_add(tree, relation->partition) = ranking->key.items[i].name;
+        if (column != NULL) {
+            relation->columns.items[column - scope.columns.items].meaning.partition_part = i + 1;
+        }
+    }
     if (limit > USUAL_LIST_LIMIT) {
         entry_set_literal(tree, entry_member(tree, node, "params"), "list_limit",
                           tree_format(tree, "%" PRId64, limit));

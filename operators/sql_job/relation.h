@@ -30,6 +30,7 @@ struct meaning {
     bool is_session_time; /* It is `window_time` of a session, one gap after the timestamp. */
     int key_part;         /* It is this part of the table's key, from 1 on; or 0. */
     bool is_rank;         /* It is the rank that ends the table's key. */
+    int partition_part;   /* It is this part of the partition of a ranking by `aggregate`, or 0. */
     /* It was a time column before a join, and lies up to `lag_ms` before the record's timestamp. */
     bool lags;
     int64_t lag_ms;
@@ -118,6 +119,7 @@ struct relation {
     bool has_normalised_key;   /* The compiler made the key, so it is in the form of key_sql. */
     /* The table is a ranking up to this rank, or it is 0. An empty `key` is PARTITION#RANK. */
     int64_t rank_limit;
+    struct names partition;              /* These are the parts of that PARTITION. */
     const struct updating_node *updater; /* The nearest such node upstream of a table, or NULL. */
     /* The records come from a source or an operator, so they may have more than these columns. */
     bool has_other_fields;
@@ -133,7 +135,8 @@ struct definition {
     bool is_queried; /* A FROM reads it. */
     bool is_derived; /* Its relation has passed the node of declared_columns_derive. */
     struct relation relation;
-    const char *output; /* Sinks and operators read this node. It is NULL until one does. */
+    const char *output;   /* Sinks and operators read this node. It is NULL until one does. */
+    bool has_renamed_key; /* A node before that output has normalised the key. */
 };
 
 /** A window of GROUP BY, or a join of equal times. */

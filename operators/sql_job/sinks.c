@@ -2,6 +2,7 @@
 #include "sinks.h"
 
 #include "record/sql_lexer.h"
+#include "sink_keys.h"
 #include "table_keys.h"
 
 #include <inttypes.h>
@@ -40,22 +41,11 @@ static bool deletes_rows(struct job *job, const struct entry *sink)
            (tombstones == NULL || is_one_of(job, tombstones, "auto"));
 }
 
-/* Returns the columns that show the whole key of the table that the view ranks, or none. */
-static struct names find_identity(struct job *job, const struct relation *view)
+static bool states_same_key(struct job *job, const struct entry *sink)
 {
-    struct names names = {0};
-    for (int part = 1; names.count == part - 1; part++) {
-        for (int i = 0; names.count < part && i < view->columns.count; i++) {
-            const struct column *column = &view->columns.items[i];
-            if (column->meaning.ranked_key_part == part) {
-                *list_add(job->tree, names) = column->name;
-            }
-            if (names.count == part && column->meaning.ranked_key_size == part) {
-                return names;
-            }
-        }
-    }
-    return (struct names){0};
+    const struct entry *same_key = entry_find(sink, "same_key");
+    return same_key != NULL && same_key->kind == ENTRY_LITERAL ? strcmp(same_key->text, "true") == 0
+                                                               : is_one_of(job, same_key, "true");
 }
 
 /* The rows of a table move both up and down, and from one partition to another. Those of a stream
@@ -63,7 +53,7 @@ static struct names find_identity(struct job *job, const struct relation *view)
 static void follow_top_n(struct job *job, struct entry *node, const struct relation *view)
 {
     struct tree *tree = job->tree;
-    const struct names identity = find_identity(job, view);
+    const struct names identity = sink_keys_of_ranked(job, view);
     if (identity.count == 0 && view->rank_limit == 1) {
         return;
     }
@@ -136,8 +126,11 @@ void sinks_fit(struct job *job)
         write_times_as_utc(job, entry_find(sink, "format"));
         write_times_as_utc(job, entry_find(sink, "key_format"));
         const struct definition *view = find_view(job, sink);
-        if (view != NULL && view->relation.is_table &&
-            (view->relation.rank_limit > 0 || !table_key_is_selected(&view->relation)) &&
+        bool is_table = view != NULL && view->relation.is_table;
+        sink_keys_list(job, sink, is_table ? &view->relation : NULL);
+        if (is_table &&
+            (view->relation.rank_limit > 0 || !table_key_is_selected(&view->relation) ||
+             states_same_key(job, sink)) &&
             deletes_rows(job, sink)) {
             job->view = view->statement->name;
             remember_rows(job, sink, &view->relation);

@@ -6,6 +6,7 @@
 #include "messages.h"
 #include "record/sql_lexer.h"
 #include "select.h"
+#include "sink_keys.h"
 #include "table_keys.h"
 #include "updates.h"
 #include "zones.h"
@@ -209,6 +210,7 @@ static const char *output_of(struct job *job, const char *name, const char *port
     if (port == NULL && definition->output == NULL) {
         struct relation shown = *relation;
         shown.from = is_view ? table_key_rename(job, shown, at) : NULL;
+        definition->has_renamed_key = is_view && strcmp(shown.from, relation->from) != 0;
         definition->output =
             is_view ? zones_show(job, shown, NULL, at) : definition->statement->name;
     }
@@ -273,9 +275,9 @@ static const char *add_key(struct job *job, const struct job_statement *statemen
 {
     const char *at = statement->partition->text.data;
     if (relation.is_table) {
-        refuse(
-            job->tree, at,
-            "PARTITION BY of a table is not supported, since its key names its rows; leave it out");
+        refuse(job->tree, at,
+               "PARTITION BY of a table is not supported, since its key names its rows; leave it "
+               "out, or write PRIMARY KEY (...)");
     }
     struct scope scope = {job, columns_copy(job, relation.columns)};
     for (int i = 0; i < scope.columns.count; i++) {
@@ -337,6 +339,9 @@ static void create_sink(struct job *job, const struct job_statement *statement)
         bool has_time_node = convert_time_column(job, statement, read, &records);
         input = add_key(job, statement, records, name);
         declared_rows_except(job, read, has_time_node ? records.from : input);
+    }
+    if (statement->primary_key_at != NULL) {
+        input = sink_keys_add_node(job, statement, port == NULL ? read : NULL);
     }
     if (port == NULL) {
         declared_rows_note_sink(job, read, from.at);

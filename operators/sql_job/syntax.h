@@ -161,6 +161,8 @@ struct job_statement {
     struct final_select *final; /* The view is a SELECT without CREATE VIEW, or this is NULL. */
     struct token from;          /* A sink has this, and may have the next. */
     struct node *partition;
+    struct names primary_key; /* A sink may have this instead, at `primary_key_at`. */
+    const char *primary_key_at;
 };
 
 /** Fills the statement as far as it gets, and stops at its semicolon or at the end. */

@@ -233,6 +233,7 @@ void join_with_table(struct join *join)
         }
         join->result.is_table = true;
         join->result.key = join->left.key;
+        join->result.partition = join->left.partition;
         join->result.rank_limit = join->left.rank_limit;
     }
     for (int i = 0; i < join->result.columns.count; i++) {

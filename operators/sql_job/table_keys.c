@@ -55,8 +55,14 @@ void table_key_normalise(struct job *job, struct relation *table, const char *na
     }
 }
 
-/* Returns the name of a column that selects the part, or NULL. The part's own name comes first. */
-static const char *find_selected(const struct relation *view, int index)
+void table_key_regroup(struct job *job, struct relation *table, const char *name, const char *at)
+{
+    if (!table->has_normalised_key) {
+        change_key(job, table, table->key.count > 0 ? table_key_sql(job, table) : "key", name, at);
+    }
+}
+
+const char *table_key_find_selected(const struct relation *view, int index)
 {
     const char *name = NULL;
     for (int i = 0; i < view->columns.count; i++) {
@@ -73,7 +79,7 @@ bool table_key_is_selected(const struct relation *view)
 {
     bool has_all = view->key.count > 0;
     for (int i = 0; i < view->key.count; i++) {
-        has_all &= find_selected(view, i) != NULL;
+        has_all &= table_key_find_selected(view, i) != NULL;
     }
     return has_all;
 }
@@ -106,7 +112,7 @@ const char *table_key_rename(struct job *job, struct relation view, const char *
     bool is_renamed = false;
     include_rank(job, &view);
     for (int i = 0; i < view.key.count; i++) {
-        const char *name = find_selected(&view, i);
+        const char *name = table_key_find_selected(&view, i);
         is_renamed |= name != NULL && strcmp(name, view.key.items[i].name) != 0;
         struct key_field field = table_key_part(job, &view, i, name == NULL ? "" : name);
         /* Without its Z, a sink would take the time for a local one. */

@@ -24,6 +24,10 @@ void table_key_declare_same(struct job *job, struct entry *node);
 /** Adds a node that normalises the key of a declared table, and whose name begins with `name`. Any
  *  other relation stays as it is. */
 void table_key_normalise(struct job *job, struct relation *table, const char *name, const char *at);
+/** The same for any table, so that its rows then lie in the partitions of their whole keys. */
+void table_key_regroup(struct job *job, struct relation *table, const char *name, const char *at);
+/** Returns the name of a column that selects the part, or NULL. The part's own name comes first. */
+const char *table_key_find_selected(const struct relation *view, int index);
 /** Returns whether the key has parts, and the view selects them all. */
 bool table_key_is_selected(const struct relation *view);
 /** Returns a node with the rows of a view, in whose key each part has the name of its column. */

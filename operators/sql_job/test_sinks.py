@@ -21,6 +21,9 @@ TABLES = {
     "unselected": ("SELECT max(x) AS x FROM s GROUP BY k", "x PRIMARY KEY"),
     "whole": ("SELECT 'few' AS name, count(*) AS n FROM s HAVING count(*) < 6", "name PRIMARY KEY, n"),
 }
+# These primary keys lack the key of their view.
+KEYED = {"by_item": "x", "joined": "x", "computed": "k", "unselected": "x"}
+KEYED_SOURCE = "(id INT PRIMARY KEY, k TEXT, x INT)"
 RUNS = ([("a", 1), ("a", 2), ("b", 3), ("c", 10)], [("a", 20), ("b", 4), ("b", 5), ("b", 6), ("a", 30)])
 AVRO = {"type": "record", "name": "R", "fields": [
     {"name": "t", "type": ["null", {"type": "long", "logicalType": "timestamp-micros"}]},
@@ -36,8 +39,9 @@ class Sinks(harness.TestCase):
         self.database = self.enterContext(contextlib.closing(sqlite3.connect(self.job.folder / "o.db", isolation_level=None)))
 
     def run_and_compare(self, names, rows, options=""):
+        clauses = {name: f"PRIMARY KEY ({column})" for name, column in KEYED.items() if "same_key" not in options}
         self.job.write_file("job.sql", "CREATE SOURCE s (k TEXT, x INT);" + "".join(
-            f"""CREATE VIEW {name} AS {TABLES[name][0]}; CREATE SINK to_{name} FROM {name}
+            f"""CREATE VIEW {name} AS {TABLES[name][0]}; CREATE SINK to_{name} FROM {name} {clauses.get(name, "")}
                 WITH (use = 'sqlite', params.file = 'o.db', params.upsert = '{name}'{options});""" for name in names))
         if rows is RUNS[0]:
             self.job.create_topics("s", partitions=2)
@@ -54,25 +58,53 @@ class Sinks(harness.TestCase):
         for rows in RUNS:
             self.run_and_compare(TABLES, rows)
 
+    def test_with_same_key_the_sink_finds_the_rows_that_are_replaced(self):
+        for rows in RUNS:
+            self.run_and_compare(KEYED, rows, ", same_key = true")
+
     def test_a_ranked_row_from_before_the_node_is_deleted_by_its_key(self):
         self.run_and_compare(["best", "by_rank"], RUNS[0], ", params.tombstones = 'skip'")
         self.run_and_compare(["best", "by_rank"], RUNS[1])
 
-    def table_after(self, source, query, *runs):
+    def table_after(self, source, query, *runs, clause="", code=0):
         """Each run has pairs of key and value."""
         self.job.write_file("job.sql", f"""CREATE SOURCE s {source}; CREATE VIEW v AS {query};
-                            CREATE SINK o FROM v WITH (use = 'sqlite', params.file = 'o.db', params.upsert = 't');""")
+                            CREATE SINK o FROM v {clause} WITH (use = 'sqlite', params.file = 'o.db', params.upsert = 't');""")
         self.database.execute("CREATE TABLE t (k PRIMARY KEY, x)")
         self.job.create_topics("s", partitions=1)
         for records in runs:
             self.job.produce("s", [{"key": key, "value": value} for key, value in records])
-            self.job.run()
+            self.log = self.job.run(code=code)
         return sorted(self.database.execute("SELECT * FROM t"))
 
     def test_a_row_stays_if_another_key_has_taken_its_primary_key(self):
-        first = [(str(x), {"k": k, "x": x}) for x, k in ((1, "a"), (2, "b"), (3, "c"), (1, "b"), (4, "c"))]
-        self.assertEqual(self.table_after("(id INT PRIMARY KEY, k TEXT, x INT)", "SELECT k, x FROM s", first,
-                                          [("2", {"k": "a", "x": 2}), ("3", None)]), [("a", 2), ("b", 1), ("c", 4)])
+        first = [(str(x), {"k": k, "x": x}) for x, k in ((1, "a"), (2, "b"), (3, "c"))]
+        second = [(str(x), {"k": k, "x": x}) for x, k in ((1, "b"), (4, "c"), (2, "a"))] + [("3", None)]
+        self.assertEqual(self.table_after(KEYED_SOURCE, "SELECT k, x FROM s", first, second, clause="PRIMARY KEY (k)"),
+                         [("a", 2), ("b", 1), ("c", 4)])
+
+    def test_each_run_fails_while_rows_share_a_primary_key(self):
+        first = [(str(x), {"k": k, "x": x}) for x, k in ((10, "a"), (9, "a"), (3, "c"))]
+        self.assertEqual(self.table_after(KEYED_SOURCE, "SELECT k, x FROM s", first, [], clause="PRIMARY KEY (K)", code=1),
+                         [("a", 9), ("c", 3)])
+        self.assertIn('sink "o": several rows have the primary key {"k":"a"}', self.log)
+        self.job.produce("s", [{"key": "9", "value": None}])
+        self.job.run()
+        self.assertCountEqual(self.database.execute("SELECT * FROM t"), [("a", 10), ("c", 3)])
+
+    def test_the_clause_gives_the_records_of_any_table_their_key(self):
+        self.job.write_file("job.sql", f"CREATE SOURCE s {KEYED_SOURCE}; CREATE SINK o FROM s PRIMARY KEY (x, k);")
+        self.job.create_topics()
+        self.job.produce("s", [{"key": "1", "value": {"k": "a", "x": 2, "more": 3}}, {"key": {"id": 1}, "value": None}])
+        self.job.run()
+        self.assertEqual([(record["key"], record["value"] and json.loads(record["value"])["more"]) for record in self.job.consume("o")],
+                         [('{"x":2,"k":"a"}', 3), ('{"x":2,"k":"a"}', None)])
+
+    def test_the_clause_needs_columns_of_a_table(self):
+        for source, columns, text in (("(k TEXT)", "k", "sink of a stream"), (KEYED_SOURCE, "y", "its columns are id, k, x"),
+                                      (KEYED_SOURCE, "k, K", "twice")):
+            self.job.write_file("job.sql", f"CREATE SOURCE s {source}; CREATE SINK o FROM s PRIMARY KEY ({columns});")
+            self.assertIn(text, self.job.check(code=2))
 
     def test_a_row_stays_if_a_worse_one_with_its_primary_key_leaves_a_ranking(self):
         query = "SELECT k, x FROM (SELECT *, ROW_NUMBER() OVER (ORDER BY x DESC) AS n FROM s) WHERE n <= 2"

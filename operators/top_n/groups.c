@@ -178,6 +178,20 @@ static leat_status write_change(const struct group *group, struct change change)
     return put_row(group, change.added, change.row);
 }
 
+leat_status group_note_duplicates(const struct group *group, leat_store *duplicates)
+{
+    struct ranked_rows rows;
+    leat_bytes listed;
+    TRY(read_rows(group, 2, &rows));
+    leat_status status = leat_get(duplicates, stored_key_of(group->key), &listed);
+    TRY(status == LEAT_NOT_FOUND ? LEAT_OK : status);
+    if ((rows.count > 1) == (status == LEAT_OK)) {
+        return LEAT_OK;
+    }
+    return leat_put(duplicates, stored_key_of(group->key),
+                    (leat_bytes){rows.count > 1 ? "" : NULL, 0});
+}
+
 leat_status group_change(struct group *group, struct change change, const leat_record *cause)
 {
     const struct ranking *ranking = group->ranking;

@@ -37,6 +37,8 @@ leat_status group_save(const struct group *group);
 /** Applies and saves a change. It forwards the changed ranks with the time and the headers of
  *  `cause`, unless that is NULL. */
 leat_status group_change(struct group *group, struct change change, const leat_record *cause);
+/** Lists the group in `duplicates` while it has several rows. Call it after group_change. */
+leat_status group_note_duplicates(const struct group *group, leat_store *duplicates);
 /** Forwards all ranked rows with the key of the group. */
 leat_status group_show(const struct group *group, int64_t time_ms);
 /** Forwards the result of each rank up to the limit, which is a tombstone if the rank is vacant. */

@@ -19,11 +19,12 @@
 enum { RANK_FIELD, FIRST_TERM };
 
 const leat_param ranking_parameters[] = {
-    {"order_by", LEAT_PARAM_LIST, NULL, "1 to 4 terms, such as \"total DESC NULLS LAST\""},
+    {"order_by", LEAT_PARAM_LIST, "", "1 to 4 terms, such as \"total DESC NULLS LAST\""},
     {"limit", LEAT_PARAM_INT, NULL, "how many rows of each group are ranked, 1 to 1000"},
     {"table", LEAT_PARAM_BOOL, "false",
      "the input is a table: a record replaces the row of its key, and a tombstone deletes it"},
-    {"rank", LEAT_PARAM_STRING, "rank", "the name of the field with the rank"},
+    {"rank", LEAT_PARAM_STRING, "rank",
+     "the name of the field with the rank; empty: none, and each group of a table has one row"},
     {"rank_in_key", LEAT_PARAM_STRING, "", "its name in the key, if that is another one"},
     {"window_end", LEAT_PARAM_STRING, "",
      "an expression for the end of a row's window; each window is ranked once, when it closes"},
@@ -43,12 +44,14 @@ static leat_status check_parameters(const struct ranking *ranking, leat_context 
     size_t terms = leat_param_count(ctx, "order_by");
     int64_t limit = leat_param_int(ctx, "limit");
     const char *wrong = NULL;
-    if (terms < 1 || terms > TERM_LIMIT) {
+    if ((terms < 1 && !ranking->is_unique) || terms > TERM_LIMIT) {
         wrong = "`order_by` needs 1 to 4 terms, such as \"total DESC\"";
     } else if (limit < 1 || limit > RANK_LIMIT) {
         wrong = "`limit` must be from 1 to 1000";
-    } else if (ranking->rank[0] == 0) {
-        wrong = "`rank` is empty; give the field a name";
+    } else if (ranking->is_unique &&
+               (limit > 1 || !ranking->is_table || ranking->rank_in_key[0] != 0)) {
+        wrong = "`rank` is empty, which needs a table, a `limit` of 1 and no `rank_in_key`; give "
+                "the field a name";
     } else if (ranking->is_table && ranking->has_windows) {
         wrong = "a table has no windows; remove `window_end`, and put the window into `by`";
     } else if (ranking->ttl_ms > 0 && (ranking->is_table || ranking->has_windows)) {
@@ -121,6 +124,7 @@ leat_status ranking_init(struct ranking *ranking, leat_context *ctx)
     ranking->limit = (uint32_t)leat_param_int(ctx, "limit");
     ranking->rank = leat_param_string(ctx, "rank");
     ranking->rank_in_key = rank_in_key[0] != 0 ? rank_in_key : ranking->rank;
+    ranking->is_unique = ranking->rank[0] == 0;
     ranking->is_table = leat_param_bool(ctx, "table");
     ranking->has_windows = window_end[0] != 0;
     ranking->grace_ms = joined_duration(ctx, "grace");
@@ -130,7 +134,7 @@ leat_status ranking_init(struct ranking *ranking, leat_context *ctx)
     TRY(check_parameters(ranking, ctx));
     TRY(name_groups(ranking, ctx));
     struct expression list[FIRST_TERM + TERM_LIMIT + 1] = {
-        {"rank", ranking->rank, EXPRESSION_MEMBER}};
+        {"rank", ranking->is_unique ? "rank" : ranking->rank, EXPRESSION_MEMBER}};
     size_t count = FIRST_TERM;
     for (size_t i = 0; i < leat_param_count(ctx, "order_by"); i++) {
         struct term *term = &ranking->terms[ranking->term_count++];
@@ -185,8 +189,9 @@ leat_status ranking_read_row(struct ranking *ranking, leat_context *ctx, const l
                          (int)note.size, (const char *)note.data);
     }
     expressions_bind(ranking->expressions, ctx, record);
-    TRY(expressions_field(ranking->expressions, RANK_FIELD, &taken));
-    if (taken->kind != LEAT_JSON_ABSENT) {
+    TRY(ranking->is_unique ? leat_json_object(ctx, record->value, NULL, 0)
+                           : expressions_field(ranking->expressions, RANK_FIELD, &taken));
+    if (taken != NULL && taken->kind != LEAT_JSON_ABSENT) {
         return leat_fail(ctx, LEAT_ERR_RECORD,
                          "the record has a field \"%.100s\" already; set `rank` to another name",
                          ranking->rank);
@@ -267,6 +272,9 @@ leat_status ranking_group_object(const struct ranking *ranking, leat_context *ct
         value = (leat_json_field){0};
     }
     *object = value.kind == LEAT_JSON_OBJECT ? group : name_items(ranking, ctx, group, value);
+    if (ranking->is_unique) {
+        return LEAT_OK;
+    }
     TRY(leat_json_object(ctx, *object, &rank, 1));
     return rank.kind == LEAT_JSON_ABSENT
                ? LEAT_OK
@@ -286,6 +294,9 @@ static size_t without_last_blanks(const char *text, size_t size)
 
 leat_bytes ranking_add_rank(leat_context *ctx, leat_bytes object, const char *name, uint32_t rank)
 {
+    if (name[0] == 0) {
+        return object;
+    }
     char digits[NUMBER_SIZE];
     const leat_bytes field = {name, strlen(name)}, number = numbers_format(rank, digits);
     size_t size =

@@ -23,6 +23,7 @@ struct ranking {
     char **group_names; /* Each item of `by` has one. That of a constant is NULL. */
     size_t group_name_count;
     bool is_table, has_windows, emits_at_commit;
+    bool is_unique; /* The node has no rank, and at the end each group must have one row. */
     const struct leat_held_results *held; /* It is NULL unless results are held. */
     int64_t grace_ms, ttl_ms;
     struct expressions *expressions;
@@ -47,7 +48,7 @@ leat_status ranking_check_size(leat_context *ctx, leat_bytes group, leat_bytes o
 /** Gives the key of a group's results as a JSON object that still lacks the rank. */
 leat_status ranking_group_object(const struct ranking *ranking, leat_context *ctx, leat_bytes group,
                                  leat_bytes *object);
-/** Returns a JSON object with the rank as a further field. */
+/** Returns a JSON object with the rank as a further field, unless the name is empty. */
 leat_bytes ranking_add_rank(leat_context *ctx, leat_bytes object, const char *name, uint32_t rank);
 
 /** Returns the first two texts, each after its size in 4 bytes, and then the third. */

@@ -20,6 +20,7 @@ enum { TIMER_REPORT, TIMER_REMOVE, TIMER_EXPIRE };
 struct top_n {
     struct ranking ranking;
     leat_store *store;
+    leat_store *duplicates; /* It is NULL unless the ranking is unique. */
 };
 
 /* Loads the group with whose prefix `place` begins. */
@@ -91,7 +92,8 @@ static leat_status apply_ttl(struct group *group, const leat_record *record)
 
 /* ---- Records and timers ---- */
 
-static leat_status process_change(struct group *group, const leat_record *record)
+static leat_status process_change(const struct top_n *top, struct group *group,
+                                  const leat_record *record)
 {
     struct change change;
     if (!ranking_unpack(record->value, &change.removed, &change.added, &change.row)) {
@@ -100,8 +102,12 @@ static leat_status process_change(struct group *group, const leat_record *record
                          "were on their way; give the node a new name or restore its parameters");
     }
     TRY(group_load(group, 0));
-    return group_change(group, change,
-                        (record->flags & RECORD_WITHOUT_RESULT) != 0 ? NULL : record);
+    bool was_empty = group->count == 0;
+    TRY(group_change(group, change, (record->flags & RECORD_WITHOUT_RESULT) != 0 ? NULL : record));
+    bool is_update = change.removed.size > 0 && change.added.size > 0;
+    return top->duplicates == NULL || was_empty || is_update
+               ? LEAT_OK
+               : group_note_duplicates(group, top->duplicates);
 }
 
 static leat_status process_row(struct group *group, const leat_record *record)
@@ -150,7 +156,7 @@ static leat_status top_n_process(void *self, leat_context *ctx, const leat_recor
     }
     TRY(record->key.data == NULL ? stored_refuse_null_key(ctx, "top_n")
                                  : stored_check_key(ctx, record->key, ""));
-    TRY(top->ranking.is_table ? process_change(&group, record) : process_row(&group, record));
+    TRY(top->ranking.is_table ? process_change(top, &group, record) : process_row(&group, record));
     leat_report_key(ctx, record->key, LEAT_KEY_STATE);
     return LEAT_OK;
 }
@@ -233,8 +239,9 @@ static leat_status top_n_resume(void *self, leat_context *ctx, const leat_record
 
 static leat_status top_n_find_key(void *self, leat_context *ctx, leat_stored *stored)
 {
-    (void)self;
-    return stored_find_escaped_key(ctx, stored, stored->key);
+    return stored->store != NULL && strcmp(stored->store, "duplicates") == 0
+               ? stored_find_plain_key(self, ctx, stored)
+               : stored_find_escaped_key(ctx, stored, stored->key);
 }
 
 /* ---- Opening and closing ---- */
@@ -261,7 +268,9 @@ static void declare_ports(const struct ranking *ranking, leat_context *ctx)
         leat_declare_output(ctx, OUT, LEAT_PORT_TABLE, 0);
     }
     leat_declare_output(ctx, LATE, LEAT_PORT_KEEPS_KEY, 0);
-    leat_declare_field(ctx, LEAT_FIELD_GIVEN, ranking->rank, "");
+    if (!ranking->is_unique) {
+        leat_declare_field(ctx, LEAT_FIELD_GIVEN, ranking->rank, "");
+    }
     leat_declare_passes_fields(ctx, OUT);
     leat_declare_passes_fields(ctx, LATE);
 }
@@ -284,6 +293,10 @@ static leat_status top_n_init(leat_context *ctx, void **self)
     leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE |
                                 (top->ranking.ttl_ms > 0 ? NODE_IGNORES_TIES : 0));
     status = status == LEAT_OK ? leat_store_open(ctx, "ranks", &top->store) : status;
+    if (status == LEAT_OK && top->ranking.is_unique) {
+        leat_declare_flags(ctx, NODE_HAS_PRIMARY_KEY);
+        status = leat_store_open(ctx, "duplicates", &top->duplicates);
+    }
     if (status != LEAT_OK) {
         top_n_close(top);
         return status;
@@ -308,6 +321,7 @@ static const leat_port outputs[] = {
 
 static const leat_store_spec stores[] = {
     {"ranks", "a group and the order of a row -> the row", 0},
+    {"duplicates", "without a rank: each group that has several rows", 0},
     {0},
 };
 

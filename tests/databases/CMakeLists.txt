@@ -27,3 +27,8 @@ leat_needs_fixture(passwords_late databases)
 leat_add_script_test(databases_refused_settings LABEL database
     COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/refused_settings.py" ${LEAT_DATABASES_PORT})
 leat_needs_fixture(databases_refused_settings databases)
+
+set(whole_rows "${CMAKE_CURRENT_SOURCE_DIR}/whole_rows.py" ${LEAT_DATABASES_PORT})
+leat_add_script_test(whole_rows_sqlite LABEL engine COMMAND ${whole_rows} Sqlite)
+leat_add_script_test(whole_rows_servers LABEL database prove COMMAND ${whole_rows} Postgresql Mysql)
+leat_needs_fixture(whole_rows_servers databases)

@@ -308,7 +308,7 @@ class Sinks(Case):
         case = [{"to": "in", "value": {"amount": "2", "id": 1, "x": 0}}, {"from": "out", "value": {"id": 1, "amount": 2}}]
         self.create(
             {"format": "avro"},
-            {"format": {"type": "avro", "schema": "o.avsc"}},
+            {"format": {"type": "avro", "schema": "o.avsc"}, "ignore": ["x"]},
             {"o.avsc": ORDER, "good.jsonl": "\n".join(map(json.dumps, case)), "bad.jsonl": '{"to": "in", "value": {"id": 1}}'},
         )
         self.app.run_command("test", str(self.app.directory / "good.jsonl"))

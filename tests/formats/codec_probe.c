@@ -49,8 +49,7 @@ static void answer(enum status status, leat_bytes result, const struct error *er
 
 int main(void)
 {
-    struct warnings *warnings = warnings_create();
-    struct codec *codec = codec_create(warnings);
+    struct codec *codec = codec_create();
     struct formats formats = {0};
     char *line = NULL;
     size_t capacity = 0;
@@ -68,13 +67,12 @@ int main(void)
             record.value = data;
             status = *line == 'd'
                          ? codec_decode(codec, formats, (struct writer_schemas){0}, &record, &error)
-                         : codec_encode(codec, formats, "probe", &record, &error);
+                         : codec_encode(codec, formats, &record, &error);
         }
         answer(status, record.value, &error);
     }
     free(line);
     format_destroy(formats.value);
     codec_destroy(codec);
-    warnings_destroy(warnings);
     return 0;
 }

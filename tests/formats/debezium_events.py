@@ -177,7 +177,8 @@ class Unchanged(Case):
         replace = ("INSERT INTO {0} VALUES (:value.id, :value.n, :value.notes) "
                    "ON CONFLICT DO UPDATE SET n = excluded.n, notes = {1}")
         sinks = {"direct": sqlite(upsert="direct"), "selected": sqlite("renamed", upsert="selected"),
-                 "narrow": sqlite(upsert="narrow"), "plain": sqlite(write=replace.format("plain", "excluded.notes")),
+                 "narrow": sqlite(upsert="narrow") | {"ignore": ["notes"]},
+                 "plain": sqlite(write=replace.format("plain", "excluded.notes")),
                  "careful": sqlite(write=replace.format("careful", "coalesce(excluded.notes, careful.notes)"))}
         for name in sinks:
             column = {"selected": "remark", "narrow": "other"}.get(name, "notes")
@@ -195,7 +196,8 @@ class Unchanged(Case):
         formats = {"avro": {"type": "avro", "framing": "none", "schema": "row.avsc"},
                    "csv": {"type": "csv", "columns": ["id", "notes"]}, "narrow": {"type": "csv", "columns": ["id"]}}
         self.run_job({"in": HISTORY}, dict.fromkeys(formats, sql("id, notes FROM record")),
-                     {f"{name}_out": {"topic": name, "from": name, "format": kind} for name, kind in formats.items()} |
+                     {f"{name}_out": {"topic": name, "from": name, "format": kind, "ignore": True}
+                      for name, kind in formats.items()} |
                      {"out": {"topic": "out", "from": "in"}})
         self.assert_failures(avro_out=2, csv_out=2)
 

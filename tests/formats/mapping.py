@@ -91,7 +91,7 @@ class Avro(Case):
                 e="boolean",
             ),
         )
-        self.becomes(('{"other":1,"e":1}', '{"a":"/w==","b":null,"c":"1970-01-02","d":"x","e":true}'))
+        self.becomes(('{"other":null,"e":1}', '{"a":"/w==","b":null,"c":"1970-01-02","d":"x","e":true}'))
         self.refuses(
             self.probe.encode,
             ("{}", "field e: it is missing"),
@@ -147,11 +147,12 @@ class Avro(Case):
         self.probe.schema("avro", ["null", record("A", x=["null", "int"]), record("B", x="int", y="int")])
         self.becomes(
             ('{"x":1,"y":2}', '{"@type":"B","x":1,"y":2}'),
-            ('{"z":1}', '{"@type":"A","x":null}'),
-            ('{"x":1,"y":2,"@type":"A"}', '{"@type":"A","x":1}'),
+            ('{"z":null}', '{"@type":"A","x":null}'),
+            ('{"x":1,"y":null,"@type":"A"}', '{"@type":"A","x":1}'),
             ("null", None),
         )
-        self.refuses(self.probe.encode, ('{"x":"a"}', "fits a branch"), ('{"@type":"B","x":1}', "field y"))
+        self.refuses(self.probe.encode, ('{"x":"a"}', "fits a branch"), ('{"@type":"B","x":1}', "field y"),
+                     ('{"z":1}', 'the schema lacks the field "z"'), ('{"x":1,"y":2,"@type":"A"}', 'lacks the field "y"'))
 
     def test_a_whole_string_is_its_text(self):
         self.probe.schema("avro", ["null", "string"])
@@ -235,9 +236,9 @@ class Protobuf(Case):
                                             "repeated M sub_parts = 3;"))
         self.assertEqual(self.probe.encode('{"line2No":1,"@b":2,"subParts":[{"@b":3}]}').hex(), "080110021a021003")
         for both in '{"line2No":1,"line_2_no":2}', '{"line_2_no":2,"line2No":1}':
-            self.assertEqual(self.probe.encode(both).hex(), "0802")
+            self.refuses(self.probe.encode, (both, 'lacks the field "line2No"'))
         self.probe.schema("protobuf", "message M { optional int32 a_b = 1; optional int32 a__b = 2; }")
-        self.assertEqual(self.probe.encode('{"aB":1}'), b"")
+        self.refuses(self.probe.encode, ('{"aB":1}', 'lacks the field "aB"'))
 
     def test_strings_of_protobufs_own_json(self):
         self.probe.schema("protobuf", proto("google.protobuf.Duration d = 1; google.protobuf.FieldMask m = 2; bytes b = 3;",

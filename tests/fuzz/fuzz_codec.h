@@ -28,7 +28,7 @@ static inline void fuzz_encode(struct codec *codec, struct formats formats, leat
 {
     leat_record record = {.value = json};
     struct error error;
-    if (codec_round_trip(codec, formats, "fuzz", &record, &error) != STATUS_OK) {
+    if (codec_round_trip(codec, formats, &record, &error) != STATUS_OK) {
         ensure(strstr(error.text, "cannot be encoded") != NULL ||
                strstr(error.text, "limit") != NULL);
     }
@@ -47,8 +47,7 @@ static inline void fuzz_format(const struct format_options *options, leat_bytes 
         format_create(options, schema, &formats.value, &error) != STATUS_OK) {
         return;
     }
-    struct warnings *warnings = warnings_create();
-    struct codec *codec = codec_create(warnings);
+    struct codec *codec = codec_create();
     bool is_number = options->type != FORMAT_RAW && format_has(options->type, FORMAT_CANONICAL);
     bool writes = schema != NULL || options->type == FORMAT_CSV || is_number;
     leat_record record = {.value = data};
@@ -73,7 +72,6 @@ static inline void fuzz_format(const struct format_options *options, leat_bytes 
         fuzz_encode(codec, formats, data);
     }
     codec_destroy(codec);
-    warnings_destroy(warnings);
     format_destroy(formats.value);
 }
 

@@ -46,6 +46,8 @@ class Job:
             self.add(aggregates.further_aggregates, "further_aggregates")
         if "row_fields" in constructs if constructs else seed % 4 == 1:
             row_fields.add_joins(self, values, seed)
+        if "passed_keys" in constructs if constructs else seed % 4 == 3:
+            self.add(upserts.passed_keys, "passed_keys")
         self.add_last_views(values)
         self.database.close()
         self.views = self.relations[len(self.sources):]

@@ -522,12 +522,12 @@ def upserted(query):
     text, number, time = (quoted(column.name) for column in (*source.columns[:2], source.with_role("time")))
     label, limit = f"coalesce('#' || {text}, 'none') AS label", query.chance.randint(1, 3)
     if query.has_ties(source, [source.with_role("time")]) or query.maybe(0.3):
-        return Relation([Column("label", TEXT), Column("seen", INT)], True, primary_key=["label"],
+        return Relation([Column("label", TEXT), Column("seen", INT)], True, primary_key=["label"], has_same_key=True,
                         query=f"SELECT {label}, count(*) AS seen FROM {source.name} GROUP BY {text} HAVING count(*) % 3 > 0")
     return Relation([Column("label", TEXT), Column("place", INT), Column("moment", TIMESTAMP)], True,
                     f"SELECT {label}, place, {time} AS moment FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY {text} ORDER BY "
                     f"{number} DESC, {time}) AS place FROM {source.name}) WHERE place <= {limit} AND minute({time}) <> 1",
-                    primary_key=query.chance.choice((["label", "place"], ["moment"], ["label", "moment"])))
+                    primary_key=query.chance.choice((["label", "place"], ["moment"], ["label", "moment"])), has_key_clause=True)
 
 
 # The numbers are weights. A construct that few jobs have the inputs for has a larger one.

@@ -55,6 +55,8 @@ class Relation:
     window: tuple | None = None  # The rows are results of windows with this step and size.
     flat: tuple | None = None  # These are the FROM of a join and its columns, which may stand in place of the view.
     primary_key: list | None = None  # Its sink is a table with this key.
+    has_key_clause: bool = False  # The sink repeats that key,
+    has_same_key: bool = False  # or says that it never passes to another key of the view.
     has_microseconds: bool = False
     name: str = ""
     construct: str = "source"

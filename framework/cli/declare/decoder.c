@@ -20,7 +20,7 @@ void decoder_change(struct decoder *decoder, enum format_type type)
     decoder->schema = (struct buffer){0};
     decoder->described_id = (struct schema_id){0};
     decoder->options.type = type;
-    decoder->codec = codec_create(NULL);
+    decoder->codec = codec_create();
     ensure(format_create(&decoder->options, NULL, &decoder->format, &(struct error){0}) ==
            STATUS_OK);
 }

@@ -72,6 +72,7 @@ static enum status run_program(const struct program *program, struct broker *bro
 {
     const struct registry_patience patience = {program->config->broker.connect_timeout_ms};
     TRY(registry_bind_sinks(program->config, patience, true, error));
+    TRY(online_check_primary_keys(program, error));
     const char *choice = options->continue_from == CONTINUE_NOTHING
                              ? NULL
                              : continue_from_name(options->continue_from);

@@ -52,8 +52,8 @@ struct topic_format *topic_format_create(const struct config *config, const char
         .topic = topic,
         .registry = registry_create(&config->registry, clock_system(), NULL),
         .patience = {settings_connect_timeout(config, SETTINGS_READ), stop_asked},
-        .codec = codec_create(NULL),
-        .source_codec = codec_create(NULL)};
+        .codec = codec_create(),
+        .source_codec = codec_create()};
     format->source = find_source(config, topic);
     for (size_t i = 0; i < config->source_count; i++) {
         if (patterns_source_reads(config, &config->sources[i], topic)) {
@@ -271,7 +271,7 @@ static enum status encode(struct topic_format *format, struct record_input *reco
         prepare(format, &given->value, record->value, &formats.value, error) != STATUS_OK) {
         return error->status;
     }
-    if (codec_encode(format->codec, formats, format->topic, &encoded, error) != STATUS_OK) {
+    if (codec_encode(format->codec, formats, &encoded, error) != STATUS_OK) {
         const struct error cause = *error;
         bool text = is_text(record->key) && is_text(record->value);
         return error_set(error, cause.status, cause.code, "%s%s", cause.text,

@@ -24,6 +24,7 @@
 #include "engine/change/meanings.h"
 #include "engine/recovery/lost_state.h"
 #include "policy/continuation.h"
+#include "record/extensions/notes.h"
 #include "topology/plan.h"
 
 #include <stdio.h>
@@ -619,7 +620,7 @@ static bool has_run(const struct check *check, const struct graph_node *node)
 }
 
 /* Gives a new node a loss if the job has already read a source of its table, which the node `table`
-   feeds. Those rows are not read again, so the join would miss them. */
+   feeds. Those rows are not read again, so the node would miss them. */
 static void check_table(const struct check *check, uint32_t table, const struct graph_node *node)
 {
     const struct graph *graph = check->graph;
@@ -643,12 +644,12 @@ static void check_table(const struct check *check, uint32_t table, const struct 
     }
 }
 
-static bool is_table_of_join(const struct check *check, const struct graph_edge *edge)
+static bool needs_whole_table(const struct check *check, const struct graph_edge *edge)
 {
     const struct graph_node *node = &check->graph->nodes[edge->node];
     const struct plan_input *inputs = check->plan->nodes[edge->node].inputs;
     return shape_is_stateful(node) &&
-           (edge->lookup ||
+           (edge->lookup || (node->flags & NODE_HAS_PRIMARY_KEY) != 0 ||
             (!graph_is_part(check->graph, edge->node) && inputs[edge->input].is_table_port &&
              check->plugins[node->config_index]->input_count > 1));
 }
@@ -660,7 +661,7 @@ static void check_tables(const struct check *check)
         for (uint32_t o = 0; o < graph->nodes[n].output_count; o++) {
             const struct graph_output *output = &graph->nodes[n].outputs[o];
             for (uint32_t e = 0; e < output->edge_count; e++) {
-                if (is_table_of_join(check, &output->edges[e])) {
+                if (needs_whole_table(check, &output->edges[e])) {
                     check_table(check, n, &graph->nodes[output->edges[e].node]);
                 }
             }

@@ -8,6 +8,7 @@
 #include "engine/time/idle_holds.h"
 #include "engine/time/open_timers.h"
 #include "task/time/scheduler.h"
+#include "task/warnings/duplicate_keys.h"
 
 #include <stdlib.h>
 
@@ -177,6 +178,11 @@ enum status until_end_check(const struct environment *env, const struct assignme
         read_on_if_stalled(&fetch, assignment, progress);
     }
     TRY(reached ? open_timers_count_last(env, assignment, true, error) : STATUS_OK);
+    FOR_EACH_TASK (assigned, assignment) {
+        if (reached && assigned->state == TASK_RUNNING) {
+            TRY(duplicate_keys_note(assigned->task, error));
+        }
+    }
     *done = reached;
     return STATUS_OK;
 }

@@ -38,6 +38,8 @@ enum {
     NODE_FINDS_LATE_ROWS = 1 << 11,
     /* The keys or the state of the node depend on the job's time zone. */
     NODE_READS_CALENDAR = 1 << 19,
+    /* The node gives a table a primary key. Its last store lists the keys with several rows. */
+    NODE_HAS_PRIMARY_KEY = 1 << 17,
     /* The node can forward all rows of its table again (continuations.h). */
     NODE_REWRITES_ROWS = 1 << 14
 };

@@ -20,6 +20,7 @@
 #include "task/keyed/keyed.h"
 #include "task/program/dry_run.h"
 #include "task/program/program_functions.h"
+#include "task/warnings/duplicate_keys.h"
 #include "task/warnings/input_end.h"
 #include "topology/sql_facts.h"
 
@@ -409,6 +410,7 @@ static enum status load_all(const struct loading *loading, struct error *error)
         limit_time_ahead(config, program->graph);
     }
     program->late = program->graph == NULL ? NULL : late_create(program->graph);
+    program->duplicate_keys = duplicate_keys_create();
     program->input_ends = program->graph == NULL ? NULL : input_end_create(program->graph);
     program->time_planned = true;
     return load_nodes(loading, config->operator_count, plugin_node_count(config), error);
@@ -561,6 +563,7 @@ void program_destroy(struct program *program)
     warnings_destroy(program->warnings);
     late_destroy(program->late);
     free(program->input_ends);
+    free(program->duplicate_keys);
     free(program->plugins);
     free(program);
 }

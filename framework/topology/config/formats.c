@@ -297,6 +297,8 @@ static enum status open_node(const struct config_reader *reader, struct config *
     struct config_formats *formats =
         sink ? &config->sinks[node->index].formats : &config->sources[node->index].formats;
     formats->key.is_key = true;
+    formats->key.options.ignored = formats->value.options.ignored =
+        sink ? &config->sinks[node->index].ignored : NULL;
     formats->value.options.dates_deletions =
         !sink && config->sources[node->index].timestamp != NULL;
     struct site sites[] = {{reader, config_node_child(node, "key_format"), &formats->key, sink},

@@ -679,6 +679,14 @@ static const struct config_key sink_keys[] = {
      .keys = config_format_keys,
      MEMBER(struct config_sink, formats.key),
      .summary = "the same for keys, before their partition is chosen"},
+    {.name = "ignore",
+     .type = KEY_STRINGS,
+     .takes_true = true,
+     COUNTED(struct config_sink, ignored.items, ignored.count),
+     .summary =
+         "the fields that may be left out if the table, the schema or the columns lack them; "
+         "`true` for all. Any other such field fails its record, unless it is null. The shipped "
+         "sink plugins also take it in `params`"},
     {.name = "params",
      .type = KEY_PARAMS,
      COUNTED(struct config_sink, params, param_count),
@@ -730,6 +738,21 @@ static const struct config_key sink_keys[] = {
      .choices = policies,
      MEMBER(struct config_sink, on_error),
      .summary = "policy for a record that the database refuses; the file's `on_error` when absent"},
+    {.name = "same_key",
+     .type = KEY_BOOLEAN,
+     .default_text = "false",
+     MEMBER(struct config_sink, same_key),
+     .summary = "`true` says that no primary key of the table of `upsert` ever passes from one key "
+                "of the input to another"},
+    {.name = "row_key",
+     .type = KEY_STRINGS,
+     COUNTED(struct config_sink, row_key.items, row_key.count),
+     .summary = "the columns of the input's key, which the primary key of `upsert` must contain. A "
+                "job in SQL sets it, and otherwise Leat takes them from `by`"},
+    {.name = "ranked_key",
+     .type = KEY_STRINGS,
+     COUNTED(struct config_sink, ranked_key.items, ranked_key.count),
+     .summary = "the columns that it may contain instead, if the input is a ranking"},
     {0}};
 
 const struct config_key config_keys[] = {

@@ -52,8 +52,9 @@ struct config_key {
     const char *name;
     enum config_key_type type;
     bool required;
-    bool takes_text;              /* KEY_OBJECT: a string may stand for the first of its keys */
-    bool takes_off;               /* KEY_OBJECT: "off" sets the bool that begins its struct */
+    bool takes_text; /* KEY_OBJECT: a string may stand for the first of its keys */
+    bool takes_off;  /* KEY_OBJECT: "off" sets the bool that begins its struct */
+    bool takes_true; /* KEY_STRINGS: `true` stands for the list of "*", and `false` for none */
     bool takes_list, takes_ports; /* KEY_CLAUSE: also a list of texts, or an object by input */
     const char *default_text; /* as it would stand in the file; NULL = none, or made (summary) */
     int64_t minimum, maximum;

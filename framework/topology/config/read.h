@@ -125,6 +125,8 @@ enum status config_check_sinks(const struct config_reader *reader, const struct 
                                struct error *error);
 /** Fills what follows from other keys. */
 void config_fill_sinks(const struct config_reader *reader, struct config *config);
+/** Takes `ignore` among the parameters of a shipped sink plugin for the key of its sink. */
+void config_lift_ignore(const struct config_reader *reader);
 
 /** Fills the columns of each `row` from their texts (config/rows.c). */
 enum status config_read_rows(const struct config_reader *reader, struct config *config,

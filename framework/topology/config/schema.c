@@ -190,7 +190,9 @@ static json_t *key_schema(const struct config_key *key)
     case KEY_SECRET:
         return reference("secret");
     case KEY_STRINGS:
-        return list_schema(json_pack("{s:s}", "type", "string"), 1);
+        return key->takes_true ? either(json_pack("{s:s}", "type", "boolean"),
+                                        list_schema(json_pack("{s:s}", "type", "string"), 0))
+                               : list_schema(json_pack("{s:s}", "type", "string"), 1);
     case KEY_OBJECT:
         if (key->takes_off) {
             return either(string_with("pattern", "^off$"), object_schema(key->keys));

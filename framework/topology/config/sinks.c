@@ -2,6 +2,7 @@
 /* Config sinks: a sink writes a topic, or by a sink plugin a database or a service; each kind has
    keys of its own. See config/read.h. */
 #include "base/try.h"
+#include "record/sql_lexer.h"
 #include "topology/config/read.h"
 
 #include <string.h>
@@ -79,6 +80,22 @@ enum status config_check_sinks(const struct config_reader *reader, const struct 
         status = error_collect(reader->mistakes, status, error);
     }
     return status;
+}
+
+void config_lift_ignore(const struct config_reader *reader)
+{
+    const struct config_node *sinks = config_node_child(reader->root, "sinks");
+    for (struct config_node *sink = sinks == NULL ? NULL : sinks->first; sink != NULL;
+         sink = sink->next) {
+        const struct config_node *use = config_node_child(sink, "use");
+        struct config_node *params = config_node_child(sink, "params");
+        struct config_node *ignore = config_node_child(params, "ignore");
+        if (ignore != NULL && use != NULL && use->kind == NODE_TEXT &&
+            leat_sql_is_among(use->text, "files mysql postgresql sqlite") &&
+            config_node_child(sink, "ignore") == NULL) {
+            config_node_move(ignore, sink);
+        }
+    }
 }
 
 void config_fill_sinks(const struct config_reader *reader, struct config *config)

@@ -92,6 +92,13 @@ void config_node_drop(struct config_node *object, const char *key)
     }
 }
 
+void config_node_move(struct config_node *node, struct config_node *object)
+{
+    config_node_drop(node->parent, node->key);
+    node->parent = object;
+    append(object, node);
+}
+
 bool config_is_word(const char *text, const char *extra)
 {
     static const char usual[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789";

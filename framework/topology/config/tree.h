@@ -66,6 +66,8 @@ struct config_node *config_node_add(struct arena *arena, struct config_node *par
 struct config_node *config_node_child(const struct config_node *object, const char *key);
 /** Takes the child of that name out, if there is one. */
 void config_node_drop(struct config_node *object, const char *key);
+/** Makes a member of one object the last member of another. */
+void config_node_move(struct config_node *node, struct config_node *object);
 /** Whether the text is not empty and all of letters, digits and `extra`. */
 bool config_is_word(const char *text, const char *extra);
 /** Lives as long as the arena. In the path a key that is no plain word is quoted, a very long one

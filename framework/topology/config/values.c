@@ -41,8 +41,18 @@ enum status config_read_texts(const struct config_reader *reader, const struct c
         status = config_expect(reader, node, NODE_LIST,
                                topics ? "a list of topics" : "a list of paths", error);
     }
+    bool is_true = node->kind == NODE_BOOLEAN
+                       ? node->boolean
+                       : node->kind == NODE_TEXT && node->loose && strcmp(node->text, "true") == 0;
+    if (key->takes_true && (is_true || node->kind == NODE_BOOLEAN)) {
+        static const char *all[] = {"*"};
+        write_list(key, base, all, is_true);
+        return STATUS_OK;
+    }
     if (key->type == KEY_STRINGS) {
-        status = config_expect(reader, node, NODE_LIST, "a list of strings", error);
+        status = config_expect(reader, node, NODE_LIST,
+                               key->takes_true ? "a list of strings, or true" : "a list of strings",
+                               error);
     }
     if (status == STATUS_OK && topics && node->count == 0) {
         status = config_node_error(reader, node, error, "expected at least one topic, found none");

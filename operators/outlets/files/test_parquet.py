@@ -57,10 +57,12 @@ class Directory(Case):
         self.load([{"a": {"x": [1]}, "b": True, "c": False, "d": True}])
         self.assert_rows([{"a": '{"x":[1]}', "b": 1, "c": 0.0, "d": 1}])
 
-    def test_what_is_not_written_gets_one_warning(self):
+    def test_a_field_without_a_column_fails_until_it_is_ignored(self):
         self.write(["n long", "typo decimal( 4, 1 )"], path="k=:value.k", tombstones="skip")
-        log = self.load([*({"n": n, "k": n % 2} for n in range(1001)), None, None, *[{"n": 0, "k": 2, "late": 1}] * 2])
-        self.assertEqual([log.count(word) for word in ("level=warn", '"typo"', 'such as "late";', "tombstones")], [2, 1, 1, 0])
+        log = self.load([*({"n": n, "k": n % 2} for n in range(1001)), None, None, *[{"n": 0, "k": 2, "late": 1}] * 2], code=1)
+        self.assertEqual([log.count(word) for word in ("level=warn", '"typo"', '"ignore": ["late"]')], [1, 1, 1])
+        self.write(["n long", "typo decimal( 4, 1 )"], path="k=:value.k", tombstones="skip", ignore=["late"])
+        self.load([])
         self.assert_rows([{"n": n, "typo": None} for n in (*range(0, 1001, 2), *range(1, 1001, 2), 0, 0)])
 
     def test_a_tombstone_fails_and_names_both_ways_on(self):
@@ -89,7 +91,7 @@ class Directory(Case):
 
     def test_a_directory_keeps_only_the_field_that_it_is_made_of(self):
         self.write(["n long"], path="day=%d/land=:value.country")
-        self.assertIn('such as "day";', self.load([{"n": 1, "day": "Monday", "country": "no"}]))
+        self.assertIn('the field "day"', self.load([{"n": 1, "day": "Monday", "country": "no"}], code=1))
 
     def test_the_plan_warns_of_a_table(self):
         for window, warns in (({}, True), ({"window": "tumbling", "size": "1h", "emit": "close"}, False)):

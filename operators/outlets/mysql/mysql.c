@@ -212,6 +212,13 @@ static leat_status write_batch(void *self, leat_context *ctx, leat_batch *batch)
     return status;
 }
 
+static leat_status write_watched(void *self, leat_context *ctx, leat_batch *batch)
+{
+    static const leat_outlet calls = {.position = read_position, .write = write_batch};
+    struct outlet *outlet = self;
+    return keys_write(records_keys(outlet->records), &calls, self, ctx, batch);
+}
+
 static const leat_param params[] = {
     {"connection", LEAT_PARAM_STRING, NULL,
      "where: host= port= user= dbname= tls=verify or off; a host that begins with / is a socket"},
@@ -221,5 +228,5 @@ static const leat_param params[] = {
 
 SINK_PLUGIN(.flags = LEAT_OUTLET_POSITIONS | LEAT_OUTLET_CHECKS, .name = "mysql", .version = "1.0",
             .summary = "Writes records into MariaDB or MySQL, each exactly once", .params = params,
-            .open = open_outlet, .position = read_position, .write = write_batch,
+            .open = open_outlet, .position = read_position, .write = write_watched,
             .close = close_outlet);

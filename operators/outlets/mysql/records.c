@@ -2,7 +2,7 @@
 #include "records.h"
 
 #include "base/try.h"
-#include "outlets/sql/upsert.h"
+#include "outlets/sql/primary_key.h"
 #include "record/extensions/upgrade.h"
 #include "values.h"
 
@@ -10,8 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Errors of the server: a statement takes no arrays, and a column has no default. */
-enum { NO_ARRAYS = 1295, NO_DEFAULT = 1364 };
+/* Errors of the server: a key is there, a statement takes no arrays, and a column has no default. */
+enum { DUPLICATE = 1062, NO_ARRAYS = 1295, NO_DEFAULT = 1364 };
 
 struct records {
     struct statements statements;
@@ -35,10 +35,7 @@ leat_status records_read(leat_context *ctx, struct records **out)
     }
     TRY(statements_read(&records->statements, SQL_MYSQL, ctx));
     size_t most = records->statements.most + 1;
-    records->table =
-        (struct upsert_table){.name = records->statements.upsert,
-                              .dialect = SQL_MYSQL,
-                              .deletes = records->statements.tombstones == STATEMENT_UPSERT};
+    records->table = upsert_open(&records->statements, SQL_MYSQL, ctx);
     records->values = calloc(most, sizeof *records->values);
     records->places[STATEMENT_WRITE] = calloc(most, sizeof(struct place));
     records->places[STATEMENT_DELETE] = calloc(most, sizeof(struct place));
@@ -58,6 +55,11 @@ void records_free(struct records *records)
     }
 }
 
+struct keys_seen *records_keys(struct records *records)
+{
+    return &records->table.seen;
+}
+
 /* ---- What the server knows ---- */
 
 static leat_status describe_statements(struct records *records, struct session *session,
@@ -69,15 +71,32 @@ static leat_status describe_statements(struct records *records, struct session *
     return LEAT_OK;
 }
 
-/* The description of a result does not tell which columns are generated, but the catalogue does. */
-static leat_status mark_generated(struct upsert_table *table, struct session *session,
-                                  leat_context *ctx, const MYSQL_FIELD *first)
+/* Answers a question about the table with names, each of which ends with a NUL. */
+static leat_status ask_names(struct session *session, leat_context *ctx, const char *question,
+                             MYSQL_BIND place[2], const char **names)
 {
-    static const char question[] =
+    enum { NAMES_SIZE = 4096 };
+    char *text = memset(leat_scratch(ctx, NAMES_SIZE + 2), 0, NAMES_SIZE + 2);
+    MYSQL_BIND answer = {
+        .buffer_type = MYSQL_TYPE_STRING, .buffer = text, .buffer_length = NAMES_SIZE};
+    *names = text;
+    TRY(session_prepare(session, ctx, SESSION_QUESTION, question, NULL));
+    (void)mysql_stmt_bind_param(session->statements[SESSION_QUESTION], place);
+    return session_ask(session, ctx, SESSION_QUESTION, &answer, &(bool){false});
+}
+
+/* The description of a result tells neither which columns are generated, nor which one begins the
+   primary key. */
+static leat_status ask_catalogue(struct upsert_table *table, struct session *session,
+                                 leat_context *ctx, const MYSQL_FIELD *first)
+{
+    static const char of_generated[] =
         "SELECT LEFT(GROUP_CONCAT(column_name SEPARATOR 0x00), 1000) FROM "
         "information_schema.columns WHERE table_schema = ? AND table_name = ? AND "
         "generation_expression <> ''";
-    enum { NAMES_SIZE = 4096 };
+    static const char of_leading[] =
+        "SELECT column_name FROM information_schema.statistics WHERE table_schema = ? AND "
+        "table_name = ? AND index_name = 'PRIMARY' AND seq_in_index = 1";
     MYSQL_BIND place[2];
     for (int i = 0; i < 2; i++) { /* The next question frees `first`. */
         const char *name = i == 0 ? first->db : first->org_table;
@@ -86,19 +105,18 @@ static leat_status mark_generated(struct upsert_table *table, struct session *se
                                 .buffer = memcpy(leat_scratch(ctx, size + 1), name, size + 1),
                                 .buffer_length = size};
     }
-    TRY(session_prepare(session, ctx, SESSION_QUESTION, question, NULL));
-    char *names = memset(leat_scratch(ctx, NAMES_SIZE + 2), 0, NAMES_SIZE + 2);
-    MYSQL_BIND answer = {
-        .buffer_type = MYSQL_TYPE_STRING, .buffer = names, .buffer_length = NAMES_SIZE};
-    bool found = false;
-    (void)mysql_stmt_bind_param(session->statements[SESSION_QUESTION], place);
-    leat_status status = session_ask(session, ctx, SESSION_QUESTION, &answer, &found);
-    for (const char *name = names; *name != 0; name += strlen(name) + 1) {
-        for (size_t i = 0; i < table->count; i++) {
+    const char *generated = "", *leading = "";
+    TRY(ask_names(session, ctx, of_generated, place, &generated));
+    if (table->input.key.count > 0 && upsert_count_keys(table) > table->input.key.count) {
+        TRY(ask_names(session, ctx, of_leading, place, &leading));
+    }
+    for (size_t i = 0; i < table->count; i++) {
+        table->columns[i].leads = strcmp(table->columns[i].name, leading) == 0;
+        for (const char *name = generated; *name != 0; name += strlen(name) + 1) {
             table->columns[i].generated |= strcmp(table->columns[i].name, name) == 0;
         }
     }
-    return status;
+    return LEAT_OK;
 }
 
 /* The server describes a TEXT column as a BLOB. */
@@ -132,8 +150,8 @@ static leat_status describe_table(struct records *records, struct session *sessi
             values_describe_key(ctx, &columns[i], &table->columns[i]);
         }
     }
-    TRY(upsert_check(table, ctx));
-    return mark_generated(table, session, ctx, &columns[0]);
+    TRY(ask_catalogue(table, session, ctx, &columns[0]));
+    return primary_key_check(table, ctx);
 }
 
 /* The server takes 0 in an AUTO_INCREMENT column as the request for a new number. That is kept for
@@ -283,7 +301,8 @@ leat_status records_bind(struct records *records, struct session *session, leat_
     }
     size_t most = records->statements.most;
     size_t rows = records->table.name == NULL ? 0 : UPSERT_STEP_LIMIT * batch->count;
-    records->stride = records->table.count > most ? records->table.count : most;
+    size_t of_row = 2 * records->table.count; /* run_form repeats keys. */
+    records->stride = of_row > most ? of_row : most;
     records->cells = leat_scratch(ctx, ((rows == 0 ? batch->count : rows) * records->stride + 1) *
                                            sizeof(struct cell));
     records->rows = leat_scratch(ctx, (rows + 1) * sizeof *records->rows);
@@ -309,8 +328,14 @@ static leat_status run_form(struct records *records, struct session *session, le
         TRY(session_prepare(session, ctx, slot, text, "\"upsert\""));
         records->prepared[form] = row;
     }
-    values_bind(ctx, session->statements[slot], &records->cells[index * records->stride],
-                row->count, records->stride, 1);
+    struct cell *cells = &records->cells[index * records->stride];
+    size_t count = row->count;
+    for (size_t i = row->count - row->keys; i < row->count && form != UPSERT_INSERT; i++) {
+        if (records->table.columns[row->columns[i]].merges) {
+            cells[count++] = cells[i];
+        }
+    }
+    values_bind(ctx, session->statements[slot], cells, count, records->stride, 1);
     return session_execute(session, ctx, slot, SESSION_RECORD);
 }
 
@@ -334,9 +359,14 @@ static leat_status write_row(struct records *records, struct session *session, l
     /* With a statement of the user's this error meets every record; here only those without the
        field. */
     leat_status status = run_form(records, session, ctx, index, UPSERT_INSERT);
-    bool lacking = status == LEAT_ERR_FATAL &&
-                   session_error(session, SESSION_UPSERT + UPSERT_INSERT) == NO_DEFAULT;
-    return lacking ? LEAT_ERR_RECORD : status;
+    int slot = SESSION_UPSERT + UPSERT_INSERT;
+    if (status == LEAT_ERR_RECORD && session_error(session, slot) == DUPLICATE &&
+        strstr(mysql_stmt_error(session->statements[slot]), "PRIMARY'") != NULL) {
+        return upsert_refuse_duplicate(&records->table, ctx,
+                                       mysql_stmt_error(session->statements[slot]));
+    }
+    return status == LEAT_ERR_FATAL && session_error(session, slot) == NO_DEFAULT ? LEAT_ERR_RECORD
+                                                                                  : status;
 }
 
 /* MySQL keeps the type that a number has given to a parameter, and would read a later text there as

@@ -4,6 +4,7 @@
 #ifndef LEAT_MYSQL_RECORDS_H
 #define LEAT_MYSQL_RECORDS_H
 
+#include "outlets/sql/keys.h"
 #include "session.h"
 
 struct records;
@@ -12,6 +13,7 @@ struct records;
 leat_status records_read(leat_context *ctx, struct records **out);
 /** Takes NULL. */
 void records_free(struct records *records);
+struct keys_seen *records_keys(struct records *records);
 /** Prepares the statements on a new connection. */
 leat_status records_prepare(struct records *records, struct session *session, leat_context *ctx);
 /** Takes the values of a batch, for the rest of the call. LEAT_ERR_RECORD sets batch->bad. */

@@ -132,7 +132,8 @@ Test(mysql, keeps_the_promises_of_an_outlet_with_rows_that_are_replaced_and_dele
 
 /* ---- Values ---- */
 
-static const char *const usual[] = {"connection", connection, "password", PASSWORD, NULL};
+static const char *const usual[] = {"connection", connection, "password", PASSWORD,
+                                    "key_column", "id",       NULL};
 
 Test(mysql, the_database_turns_text_into_the_types_of_its_columns)
 {
@@ -255,11 +256,13 @@ Test(mysql, a_fraction_in_an_expression_for_an_integer_column_is_not_rounded_in_
     cases_expect(&db, PARAMS("write", sums[0]), "a {\"x\":\"2.5\"}", "failed at 0: round()");
     cases_expect_rows(&db, sums[0], "a {\"x\":2.0}\na {\"x\":1e1}", "SELECT n FROM t", "12");
     for (size_t i = 0; i < sizeof meant / sizeof *meant; i++) {
-        cases_expect_warning(&db, PARAMS("write", meant[i]), "{\"x\":2.5}", "rounded::value.x",
-                             NULL);
+        cases_expect(&db, PARAMS("write", meant[i]), "a {\"x\":2.5}", "written");
     }
-    cases_expect_warning(&db, PARAMS("write", "UPDATE t SET n = n + :value.x * 100"),
-                         "{\"x\":19.99}", "rounded::value.x", "round()");
+    const char *const *cents = PARAMS("write", "UPDATE t SET n = n + :value.x * 100");
+    cases_expect(&db, cents, "a {\"x\":19.99}", "written");
+    cases_expect(&db, cents, "a {\"x\":19.995}", "failed at 0: round()");
+    cases_expect(&db, PARAMS("write", "UPDATE t SET n = 100 * :value.x / 7"), "a {\"x\":19.99}",
+                 "failed at 0: round()");
     cases_expect_answer(&db, "SELECT n FROM t", "2000");
 }
 
@@ -325,18 +328,20 @@ Test(mysql, upsert_minds_keys_that_are_not_its_primary_key)
 {
     cases_check_foreign_keys(&db);
     static const char *const cases[][3] = {
-        {"varchar(9) COLLATE utf8mb4_general_ci", "{}", "upper and lower case"},
-        {"varchar(9) COLLATE utf8mb4_bin", "{}", NULL},
-        {"varchar(9) COLLATE utf8mb4_bin", "{\"code\":\"a \"}", "blanks at their end"},
-        {"enum('ABQ')", "{}", NULL},
-        {"uuid", "{\"code\":\"123e4567-e89b-12d3-a456-426614174000\"}", NULL}};
+        {"varchar(9) CHARACTER SET latin1", "ä {}\nä {}\nÄ {}",
+         "failed at 2: the row of another key"},
+        {"varchar(9) COLLATE utf8mb4_bin", "a {}\nA {}\na {}", "written"},
+        {"varchar(9) COLLATE utf8mb4_bin", "a {}\nk {\"code\":\"a \"}",
+         "failed at 1: the row of another key"},
+        {"enum('ABQ')", "ABQ {}\nABQ {}", "written"},
+        {"uuid", "123E4567-E89B-12D3-A456-426614174000 {}\n123e4567-e89b-12d3-a456-426614174000 {}",
+         "written"}};
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         char text[120];
         (void)snprintf(text, sizeof text, "CREATE OR REPLACE TABLE link (code %s PRIMARY KEY)",
                        cases[i][0]);
         (void)ask(text);
-        cases_expect_warning(&db, PARAMS("upsert", "link"), cases[i][1], "collation:code",
-                             cases[i][2]);
+        cases_expect(&db, PARAMS("upsert", "link", "key_column", "code"), cases[i][1], cases[i][2]);
     }
 }
 
@@ -349,11 +354,12 @@ Test(mysql, stores_the_time_that_was_meant)
         "TIMESTAMP('1970-01-01') + INTERVAL :value.s SECOND WHERE year(due) < :value.s",
         "1 {\"s\":1714521600}", "SELECT due FROM event WHERE id = 1", "2024-05-01");
     (void)ask("CREATE TABLE odd (d date, t time, f float, n int, PRIMARY KEY (d, t, f))");
-#define ODD "{\"d\":\"2024-05-01T10:00:00\",\"t\":\"10:00:00.5\",\"f\":0.1}"
+#define ODD "{\"d\":\"2024-05-01T00:00:00\",\"t\":\"10:00:00.0\",\"f\":0.1}"
     cases_expect(&db, PARAMS("upsert", "odd"), ODD " {\"n\":1}\n" ODD " {\"n\":2}\n" ODD,
                  "written");
     cases_expect_answer(&db, "SELECT count(*) FROM odd", "0");
-    cases_expect_warning(&db, PARAMS("upsert", "odd"), ODD, "precision:d", "2024-05-01T10:00:00");
+    cases_expect(&db, PARAMS("upsert", "odd"), "{\"d\":\"2024-05-01T10:00:00\"}",
+                 "failed at 0: all digits");
 }
 
 Test(mysql, upsert_ignores_the_fields_of_generated_columns)

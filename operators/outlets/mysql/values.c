@@ -60,12 +60,14 @@ static enum time_kind time_of(const MYSQL_FIELD *column)
 
 void values_describe_key(leat_context *ctx, const MYSQL_FIELD *field, struct upsert_column *column)
 {
-    enum { CAST_SIZE = 32, ANY_PLACES = 31 };
+    enum { CAST_SIZE = 32, ANY_PLACES = 31, UTF8_SIZE = 4 };
     MARIADB_CONST_STRING type = {0}; /* UUID and INET6 come as texts, but are not compared so. */
     (void)mariadb_field_attr(&type, field, MARIADB_FIELD_ATTR_DATA_TYPE_NAME);
-    column->pads = kind_of(field) == COLUMN_TEXT && type.length == 0 &&
-                   (field->flags & (ENUM_FLAG | SET_FLAG)) == 0;
-    column->folds = column->pads && (field->flags & BINARY_FLAG) == 0;
+    column->merges = kind_of(field) == COLUMN_TEXT && type.length == 0 &&
+                     (field->flags & (ENUM_FLAG | SET_FLAG)) == 0;
+    if (column->merges && field->type == MYSQL_TYPE_STRING) {
+        column->width = (int)(field->length / UTF8_SIZE);
+    }
     enum time_kind time = time_of(field);
     column->places = time == TIME_DATE ? -1 : (int)field->decimals;
     /* A narrower DECIMAL would turn a number that is too large into its largest one. */
@@ -105,6 +107,33 @@ static const MYSQL_FIELD *find_column(const char *name, int position, const MYSQ
     return NULL;
 }
 
+/* Returns how many places the stored expression moves the point, if its only product is the
+   parameter times a power of ten, as for cents. Otherwise that is 0. */
+static int count_shifted_places(const char *text, size_t parameter,
+                                const struct usage_parameter *use)
+{
+    struct sql_token last = {0}, before = {0}, after = {0};
+    int signs = 0;
+    for (struct sql_token token = leat_sql_next(text + use->item_begin, SQL_MYSQL);
+         token.text < text + use->item_end;
+         token = leat_sql_next(token.text + token.size, SQL_MYSQL)) {
+        signs += leat_sql_is_one_of(token.text, token.size, "* / % MOD");
+        if (*token.text == '*') {
+            before = last;
+            after = leat_sql_next(token.text + 1, SQL_MYSQL);
+        }
+        last = token;
+    }
+    const struct sql_token factor = before.text == text + parameter ? after : before;
+    if (signs != 1 || factor.size == 0 ||
+        (before.text != text + parameter && after.text != text + parameter)) {
+        return 0;
+    }
+    bool is_power = *factor.text == '1' && strspn(factor.text + 1, "0") == factor.size - 1 &&
+                    factor.text[-1] != '.' && factor.text[factor.size] != '.';
+    return is_power ? (int)factor.size - 1 : 0;
+}
+
 leat_status values_describe(struct session *session, leat_context *ctx,
                             const struct statement *statement, struct place *places)
 {
@@ -131,6 +160,8 @@ leat_status values_describe(struct session *session, leat_context *ctx,
         places[i].role = use->role;
         places[i].rounded =
             target != NULL && kind_of(target) == COLUMN_INTEGER ? use->flow : USAGE_HIDDEN;
+        places[i].shifted =
+            count_shifted_places(statement->query.text, statement->query.parameters[i].offset, use);
         places[i].bare = use->bare;
         places[i].numeric = numeric;
     }
@@ -181,7 +212,7 @@ static struct cell number_cell(leat_context *ctx, struct place place, leat_bytes
     return (struct cell){MYSQL_TYPE_DOUBLE, {real, sizeof *real}};
 }
 
-static bool has_fraction(leat_bytes text)
+static bool has_fraction(leat_bytes text, int places)
 {
     int64_t whole = 0;
     bool exact = true;
@@ -189,7 +220,7 @@ static bool has_fraction(leat_bytes text)
     for (const char *at = text.data; plain < text.size && at[plain] >= '0' && at[plain] <= '9';) {
         plain++;
     }
-    return plain < text.size && leat_json_integer(text, 0, &whole, &exact) && !exact;
+    return plain < text.size && leat_json_integer(text, places, &whole, &exact) && !exact;
 }
 
 static size_t skip_among(leat_bytes text, size_t at, const char *characters, size_t most)
@@ -236,27 +267,19 @@ leat_status values_check_compared(leat_context *ctx, struct place place, const c
                      name, leat_utf8_excerpt(value->bytes.data, value->bytes.size).text);
 }
 
-/* The server rounds what it stores in a column for integers, and says nothing. A product may well
-   be whole, as cents are, so it only causes a warning. */
+/* The server rounds what it stores in a column for integers, and says nothing. */
 static leat_status check_fraction(leat_context *ctx, struct place place, const char *name,
                                   leat_bytes number)
 {
-    if (place.rounded == USAGE_HIDDEN || !has_fraction(number)) {
+    if (place.rounded == USAGE_HIDDEN || !has_fraction(number, place.shifted)) {
         return LEAT_OK;
     }
-    if (place.rounded == USAGE_ADDED) {
-        return leat_fail(ctx, LEAT_ERR_RECORD,
-                         "%s: %s has a fraction, but its column is for integers; round() would "
-                         "make it fit",
-                         name, leat_utf8_excerpt(number.data, number.size).text);
-    }
-    char id[128];
-    (void)snprintf(id, sizeof id, "rounded:%s", name);
-    leat_warn_once(ctx, id,
-                   "%s: %s has a fraction, and the server rounds what is computed from it for a "
-                   "column of integers; write round() around the expression if that is meant",
-                   name, leat_utf8_excerpt(number.data, number.size).text);
-    return LEAT_OK;
+    return leat_fail(ctx, LEAT_ERR_RECORD, "%s: %s has a fraction, %s", name,
+                     leat_utf8_excerpt(number.data, number.size).text,
+                     place.rounded == USAGE_ADDED
+                         ? "but its column is for integers; round() would make it fit"
+                         : "and the server would round what is computed from it for a column of "
+                           "integers; write round() around the expression if that is meant");
 }
 
 /* The server would store the characters of "0101" as its bytes. */

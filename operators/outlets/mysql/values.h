@@ -29,6 +29,7 @@ struct place {
     enum usage_role role;
     enum column_kind column;
     enum usage_flow rounded; /* How the value reaches a column for integers. */
+    int shifted; /* That column gets the value with its point moved by so many places. */
     enum time_kind time;
     bool bare;
     bool counter; /* The column is AUTO_INCREMENT. */

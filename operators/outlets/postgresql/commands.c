@@ -27,10 +27,7 @@ leat_status commands_read(leat_context *ctx, struct commands **out)
     }
     TRY(statements_read(&commands->statements, SQL_POSTGRESQL, ctx));
     commands->encoding.strips_nul = strcmp(leat_param_string(ctx, "nul"), "strip") == 0;
-    commands->table =
-        (struct upsert_table){.name = commands->statements.upsert,
-                              .dialect = SQL_POSTGRESQL,
-                              .deletes = commands->statements.tombstones == STATEMENT_UPSERT};
+    commands->table = upsert_open(&commands->statements, SQL_POSTGRESQL, ctx);
     commands->values = calloc(commands->statements.most + 1, sizeof *commands->values);
     return commands->values != NULL ? LEAT_OK : leat_fail(ctx, LEAT_ERR_RETRY, "out of memory");
 }
@@ -46,6 +43,11 @@ void commands_free(struct commands *commands)
     statements_finish(&commands->statements);
     free(commands->values);
     free(commands);
+}
+
+struct keys_seen *commands_keys(struct commands *commands)
+{
+    return &commands->table.seen;
 }
 
 static leat_status read_table(struct commands *commands, struct session *session, leat_context *ctx)
@@ -192,6 +194,12 @@ leat_status commands_blame(const struct commands *commands, const struct session
     if (command->lacking != NULL && session_failed_with(session, "22P02") &&
         strstr(PQresultErrorMessage(session->failure), UPSERT_NO_ROW) != NULL) {
         return leat_fail(ctx, answer, "%s", command->lacking);
+    }
+    const char *constraint = PQresultErrorField(session->failure, PG_DIAG_CONSTRAINT_NAME);
+    if (command->query == NULL && answer == LEAT_ERR_RECORD &&
+        session_failed_with(session, "23505") && constraint != NULL &&
+        strstr(constraint, "_pk") != NULL) {
+        return upsert_refuse_duplicate(&commands->table, ctx, session_failure_text(session, ctx));
     }
     /* The server says which parameter it could not read. */
     const char *context = PQresultErrorField(session->failure, PG_DIAG_CONTEXT);

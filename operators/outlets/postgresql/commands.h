@@ -3,6 +3,7 @@
 #ifndef LEAT_OUTLETS_POSTGRESQL_COMMANDS_H
 #define LEAT_OUTLETS_POSTGRESQL_COMMANDS_H
 
+#include "outlets/sql/keys.h"
 #include "outlets/sql/query.h"
 #include "session.h"
 
@@ -21,6 +22,7 @@ struct commands;
 leat_status commands_read(leat_context *ctx, struct commands **out);
 /** Takes NULL. */
 void commands_free(struct commands *commands);
+struct keys_seen *commands_keys(struct commands *commands);
 /** Has a new connection check the statements. */
 leat_status commands_describe(struct commands *commands, struct session *session,
                               leat_context *ctx);

@@ -329,6 +329,13 @@ static leat_status write_batch(void *self, leat_context *ctx, leat_batch *batch)
     return status;
 }
 
+static leat_status write_watched(void *self, leat_context *ctx, leat_batch *batch)
+{
+    static const leat_outlet calls = {.position = read_position, .write = write_batch};
+    struct outlet *outlet = self;
+    return keys_write(commands_keys(outlet->commands), &calls, self, ctx, batch);
+}
+
 static const leat_param params[] = {
     {"connection", LEAT_PARAM_STRING, NULL,
      "where the database is, in the words of libpq or as a URI; without a password"},
@@ -339,5 +346,5 @@ static const leat_param params[] = {
 
 SINK_PLUGIN(.flags = LEAT_OUTLET_POSITIONS | LEAT_OUTLET_CHECKS, .name = "postgresql",
             .version = "1.0", .summary = "Writes records into PostgreSQL, each exactly once",
-            .params = params, .open = open_outlet, .position = read_position, .write = write_batch,
-            .close = close_outlet);
+            .params = params, .open = open_outlet, .position = read_position,
+            .write = write_watched, .close = close_outlet);

@@ -82,7 +82,8 @@ Test(postgresql, bytes_go_into_bytea_as_they_are)
     trial_close(&trial);
 }
 
-static const char *const usual[] = {"connection", database_connection, "password", PASSWORD, NULL};
+static const char *const usual[] = {
+    "connection", database_connection, "password", PASSWORD, "key_column", "id", NULL};
 static const struct database db = {usual, database_ask};
 
 Test(postgresql, a_number_is_one_beside_numbers_and_a_text_beside_texts)
@@ -193,7 +194,8 @@ Test(postgresql, upsert_minds_keys_that_are_not_its_primary_key)
     (void)database_ask("CREATE COLLATION loose (provider = icu, locale = 'und-u-ks-level2', "
                        "deterministic = false)");
     (void)database_ask("CREATE TABLE name (code text COLLATE loose PRIMARY KEY)");
-    cases_expect_warning(&db, PARAMS("upsert", "name"), "{}", "collation:code", "lower case");
+    cases_expect(&db, PARAMS("upsert", "name", "key_column", "code"), "a {}\na {}\nA {}",
+                 "failed at 2: the row of another key");
 }
 
 Test(postgresql, upsert_takes_identity_columns_and_deferrable_keys)
@@ -206,7 +208,7 @@ Test(postgresql, upsert_takes_identity_columns_and_deferrable_keys)
                        "DEFERRABLE INITIALLY DEFERRED, s text)");
     for (size_t i = 0; i < 2; i++) {
         char question[80];
-        cases_expect(&db, PARAMS("upsert", tables[i]),
+        cases_expect(&db, PARAMS("upsert", tables[i], "key_column", "k"),
                      "a {\"n\":30,\"s\":\"x\"}\na {\"n\":30,\"s\":\"y\"}\nb {\"n\":null}\n"
                      "c {\"n\":40}\nc {\"n\":40}\nd {\"n\":50}\nd",
                      "written");
@@ -233,7 +235,7 @@ Test(postgresql, stores_the_time_that_was_meant)
                  "failed at 0: column ats");
 }
 
-Test(postgresql, warns_of_statements_that_are_probably_wrong)
+Test(postgresql, points_out_likely_mistakes)
 {
     cases_check_warnings(&db);
 }
@@ -257,8 +259,10 @@ Test(postgresql, an_upsert_notices_a_new_column_and_reads_the_json_of_a_change_e
     static const leat_header op = {"leat.op", {"c", 1}};
     struct trial trial = TRIAL;
     (void)database_ask("CREATE TABLE t (id int PRIMARY KEY)");
-    trial_start(&trial, PARAMS("upsert", "t"));
+    trial_start(&trial, PARAMS("upsert", "t", "key_column", "id"));
     trial_add(&trial, "1", "{\"j\":\"5\"}");
+    cr_assert_eq(trial_write(&trial), STATUS_BAD_RECORD);
+    trial_add(&trial, "1", "{}");
     trial_expect_written(&trial);
     (void)database_ask("ALTER TABLE t ADD j jsonb");
     trial_add(&trial, "2", "{\"j\":\"5\"}");

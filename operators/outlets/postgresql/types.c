@@ -4,6 +4,7 @@
 #include "types.h"
 
 #include "base/try.h"
+#include "outlets/sql/primary_key.h"
 #include "outlets/sql/times.h"
 #include "record/extensions/wording.h"
 
@@ -92,6 +93,9 @@ static void settle_cast(const struct type *type, struct upsert_column *column)
 {
     enum { TIME_PLACES = 6, HEADER_SIZE = 4, SCALE_BITS = 0x7ff, SCALE_SIGN = 0x400 };
     int modifier = column->places;
+    if (type->base == TYPE_CHARACTER && !type->array && modifier > HEADER_SIZE) {
+        column->width = modifier - HEADER_SIZE;
+    }
     bool scaled = type->base == TYPE_NUMERIC && modifier >= 0;
     if (type->array || (!scaled && time_of(type->base) == TIME_NONE)) {
         column->cast = NULL;
@@ -104,7 +108,7 @@ static void settle_cast(const struct type *type, struct upsert_column *column)
 }
 
 /* The columns of the answer in types_read_table. */
-enum { INFO_IDENTITY = 4, INFO_DEFERRABLE, INFO_CAST, INFO_MODIFIER, INFO_FOLDS };
+enum { INFO_IDENTITY = 4, INFO_DEFERRABLE, INFO_CAST, INFO_MODIFIER, INFO_MERGES, INFO_LEADS };
 
 static void read_traits(leat_context *ctx, const PGresult *answer, int row,
                         struct upsert_table *table)
@@ -116,10 +120,11 @@ static void read_traits(leat_context *ctx, const PGresult *answer, int row,
         return;
     }
     const char *cast = PQgetvalue(answer, row, INFO_CAST);
-    table->deferrable = *PQgetvalue(answer, row, INFO_DEFERRABLE) == 't';
+    table->updates_first = *PQgetvalue(answer, row, INFO_DEFERRABLE) == 't';
     column->cast = copy(ctx, (leat_bytes){cast, strlen(cast)});
     column->places = (int)strtol(PQgetvalue(answer, row, INFO_MODIFIER), NULL, 10);
-    column->folds = *PQgetvalue(answer, row, INFO_FOLDS) == 't';
+    column->merges = *PQgetvalue(answer, row, INFO_MERGES) == 't';
+    column->leads = *PQgetvalue(answer, row, INFO_LEADS) == 't';
 }
 
 leat_status types_read_table(struct session *session, leat_context *ctx, struct upsert_table *table,
@@ -128,7 +133,8 @@ leat_status types_read_table(struct session *session, leat_context *ctx, struct 
     static const char question[] =
         "SELECT attname, atttypid, attgenerated <> '', k.oid IS NOT NULL, attidentity = 'a', "
         "condeferrable, format_type(atttypid, atttypmod), greatest(atttypmod, typtypmod), "
-        "typname = 'citext' OR NOT collisdeterministic FROM pg_catalog.pg_attribute "
+        "typname = 'citext' OR NOT collisdeterministic, attnum = conkey[1] FROM "
+        "pg_catalog.pg_attribute "
         "JOIN pg_catalog.pg_type t ON t.oid = atttypid "
         "LEFT JOIN pg_catalog.pg_collation c ON c.oid = attcollation "
         "LEFT JOIN pg_catalog.pg_constraint k ON conrelid = attrelid AND contype = 'p' AND attnum "
@@ -152,14 +158,13 @@ leat_status types_read_table(struct session *session, leat_context *ctx, struct 
     for (size_t i = 0; i < table->count; i++) {
         const struct type *type = &(*types)[i];
         settle_cast(type, &table->columns[i]);
-        table->columns[i].pads = type->base == TYPE_CHARACTER;
         table->columns[i].binary = !type->array && type->base == TYPE_BYTEA;
         table->columns[i].json = !type->array && is_json(type->base);
         table->columns[i].varbit = !type->array && type->base == TYPE_VARBIT;
         table->columns[i].verbatim =
             type->oid == TYPE_TEXT || type->oid == TYPE_VARCHAR || type_is_integer(type->oid);
     }
-    return upsert_check(table, ctx);
+    return primary_key_check(table, ctx);
 }
 
 /* ---- Values ---- */

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "outlets/sql/keys.h"
 
-#include "record/bytes.h"
+#include "base/try.h"
 
 #include <ctype.h>
 #include <string.h>
-#include <strings.h>
 
 enum { UUID_DIGITS = 32, DATE_SIZE = 10 };
 
@@ -54,12 +53,8 @@ static bool read_time(leat_bytes value, int64_t *ms)
     return result == LEAT_TIME_DATE;
 }
 
-bool keys_are_alike(leat_bytes one, leat_bytes other, bool folds)
+bool keys_are_alike(leat_bytes one, leat_bytes other)
 {
-    if (one.size == other.size && (folds ? strncasecmp(one.data, other.data, one.size)
-                                         : memcmp(one.data, other.data, one.size)) == 0) {
-        return true;
-    }
     int order = 0;
     if (leat_json_compare(bare_number(one), bare_number(other), &order)) {
         return order == 0;
@@ -97,37 +92,60 @@ bool keys_lose_digits(leat_bytes value, int places)
     return false;
 }
 
-/* ---- Foreign records ---- */
+/* ---- The note ---- */
 
-uint64_t keys_hash(uint64_t hash, leat_bytes value)
-{
-    hash = leat_bytes_fnv(hash, value);
-    return (hash + value.size + 1) * UINT64_C(0x9e3779b97f4a7c15) | 1; /* 0 is an empty slot. */
-}
+/* A note holds while its offset is above 0. */
+static const leat_position no_note = {.topic = "leat.other_keys", .partition = -1, .offset = -1};
 
-/* The slot that has the hash, or else the empty one where it belongs. */
-static size_t find_slot(const struct keys_seen *seen, uint64_t hash)
+static bool has_tombstone(const leat_batch *batch)
 {
-    size_t slot = (size_t)(hash >> 32) % KEYS_SLOTS;
-    while (seen->hashes[slot] != 0 && seen->hashes[slot] != hash) {
-        slot = (slot + 1) % KEYS_SLOTS;
+    bool found = false;
+    for (size_t i = 0; i < batch->count && !found; i++) {
+        found = batch->records[i].value.data == NULL;
     }
-    return slot;
+    return found;
 }
 
-void keys_note_foreign(struct keys_seen *seen, uint64_t by_key, uint64_t by_value)
+static leat_status store_note(const leat_outlet *calls, void *self, leat_context *ctx,
+                              leat_position note)
 {
-    const uint64_t rows[] = {by_key, by_value};
-    seen->foreign++;
-    for (size_t i = 0; i < 2; i++) {
-        uint64_t *slot = &seen->hashes[find_slot(seen, rows[i])];
-        seen->hash_count += *slot == 0;
-        *slot = rows[i];
+    leat_batch change = {.from = note, .to = note};
+    change.to.offset = 1;
+    TRY(calls->position(self, ctx, &change.from));
+    leat_status status = change.from.offset > 0 ? LEAT_OK : calls->write(self, ctx, &change);
+    return status == LEAT_MOVED ? LEAT_OK : status; /* Another writer has just stored it. */
+}
+
+static leat_status ask_for_known_rows(struct keys_seen *seen, const leat_outlet *calls, void *self,
+                                      leat_context *ctx, const leat_position *from)
+{
+    leat_position note = {.topic = "leat.known_rows", .partition = from->partition, .offset = -1};
+    bool is_first = from->offset <= 0;
+    TRY(is_first ? store_note(calls, self, ctx, note) : calls->position(self, ctx, &note));
+    seen->knows_all_rows = is_first || note.offset > 0;
+    return LEAT_OK;
+}
+
+leat_status keys_write(struct keys_seen *seen, const leat_outlet *calls, void *self,
+                       leat_context *ctx, leat_batch *batch)
+{
+    if (seen->gets_old_rows && batch->count > 0 && batch->from.offset != LEAT_NOT_KEPT) {
+        TRY(ask_for_known_rows(seen, calls, self, ctx, &batch->from));
     }
-}
-
-bool keys_doubt(const struct keys_seen *seen, uint64_t row)
-{
-    return seen->foreign > seen->agreeing || keys_are_settled(seen) ||
-           seen->hashes[find_slot(seen, row)] != 0;
+    if (seen->is_watched && (seen->has_note || has_tombstone(batch))) {
+        leat_position note = no_note;
+        leat_status status = calls->position(self, ctx, &note);
+        /* A sink that may not use the table of positions cannot have stored a note. */
+        TRY(status == LEAT_ERR_FATAL && batch->from.offset == LEAT_NOT_KEPT ? LEAT_OK : status);
+        seen->has_note = note.offset > 0;
+    }
+    seen->needs_note = false;
+    leat_status status = calls->write(self, ctx, batch);
+    if (!seen->needs_note) {
+        return status;
+    }
+    batch->bad = batch->count;
+    TRY(store_note(calls, self, ctx, no_note));
+    seen->has_note = true;
+    return calls->write(self, ctx, batch);
 }

@@ -210,24 +210,22 @@ const struct query_parameter *query_parameter_at(const struct query *query, size
     return NULL;
 }
 
-/* A string may well hold such a text, so this is no mistake. Within a longer one, :timestamp and
-   its like are more often a cast or plain words. */
-static void warn_of_quoted(leat_context *ctx, const char *name, struct sql_token string)
+/* Within a longer string, :timestamp and its like are more often a cast or plain words. */
+static leat_status check_quoted(leat_context *ctx, const char *name, struct sql_token string)
 {
     for (size_t i = 1; i + 1 < string.size; i++) {
         const char *at = string.text + i;
         if (*at == ':' && !leat_sql_is_name(at[-1]) && query_is_parameter(at) &&
             (i == 1 || strchr("kvh", at[1]) != NULL)) {
-            char id[32];
-            (void)snprintf(id, sizeof id, "quoted:%s", name);
-            leat_warn_once(
-                ctx, id,
+            return leat_fail(
+                ctx, LEAT_ERR_FATAL,
                 "\"%s\" has %.*s inside quotes, where it is not a parameter but that very "
-                "text; write it outside the quotes",
+                "text; write it outside the quotes. If the text is meant, end the string "
+                "after the colon, and concatenate the rest",
                 name, (int)spelling_size(at + 1) + 1, at);
-            return;
         }
     }
+    return LEAT_OK;
 }
 
 /* Copies the text into the query, with the marks of the database in place of the parameters. */
@@ -245,7 +243,7 @@ static leat_status rewrite(struct query *query, enum sql_dialect dialect, leat_c
         }
         ended = ended || *at == ';';
         if (token.kind == SQL_STRING) {
-            warn_of_quoted(ctx, name, token);
+            TRY(check_quoted(ctx, name, token));
         }
         if (token.kind != SQL_PARAMETER) {
             out = mempcpy(out, at, ended ? 0 : token.size);
@@ -402,11 +400,13 @@ static leat_status check_unchanged(const struct query *query, leat_context *ctx,
         }
         if (parameter->path == NULL ||
             unchanged_find(record, parameter->path).kind == LEAT_JSON_OBJECT) {
-            leat_warn_once(ctx, "unchanged",
-                           "%s lacks the unchanged large values (TOAST) %.*s, which Debezium left "
-                           "out; for whole rows, set REPLICA IDENTITY FULL on the source table",
-                           parameter->name, (int)note.size, (const char *)note.data);
-        } else if (unchanged_check(ctx, record, parameter->path) != LEAT_OK) {
+            return leat_fail(
+                ctx, LEAT_ERR_RECORD,
+                "%s lacks the unchanged large values (TOAST) %.*s, which Debezium left "
+                "out; for whole rows, set REPLICA IDENTITY FULL on the source table",
+                parameter->name, (int)note.size, (const char *)note.data);
+        }
+        if (unchanged_check(ctx, record, parameter->path) != LEAT_OK) {
             return LEAT_ERR_RECORD;
         }
     }

@@ -15,7 +15,9 @@
     {"tombstones", LEAT_PARAM_ENUM, "auto",                                                        \
      "auto|skip|write: without \"delete\"; auto fails them if \"write\" needs their fields"},      \
     {"upsert", LEAT_PARAM_STRING, "",                                                              \
-     "in place of \"write\": a table whose rows follow the records' fields, by its primary key"}
+     "in place of \"write\": a table whose rows follow the records' fields, by its primary key"}, \
+    {"key_column", LEAT_PARAM_STRING, "",                                                          \
+     "with \"upsert\": the primary key's column, if it gets a key that is not a JSON object"}
 /* clang-format on */
 
 enum statement_kind {

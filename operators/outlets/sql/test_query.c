@@ -147,11 +147,11 @@ Test(query, gives_nothing_for_an_empty_text)
 
 Test(query, leaves_texts_names_and_comments_alone)
 {
-    expect_same("'it''s :key' || ':key'''");
-    expect_same("\"a \"\":key\"\" b\"");
+    expect_same("'it''s :offset' || ' :topic'''");
+    expect_same("\"a \"\":topic\"\" b\"");
     expect_same("1 -- :key ' \" /* \n + 2");
     expect_same("1 /* :key ' */ + 2");
-    expect_same("x '; :key");
+    expect_same("x '; :offset");
     expect_same("/* :key");
     expect_same("a[1:2] := b");
 }
@@ -160,13 +160,14 @@ Test(query, knows_the_texts_of_postgresql)
 {
     const enum sql_dialect dialect = SQL_POSTGRESQL;
     expect_text(dialect, "'\\' || :key", "'\\' || $1", 1);
-    expect_text(dialect, "E'\\' :key' || :key", "E'\\' :key' || $1", 1);
+    expect_text(dialect, "E'\\' :topic' || :key", "E'\\' :topic' || $1", 1);
     expect_text(dialect, "(e'\\\\' || :key)", "(e'\\\\' || $1)", 1);
     expect_text(dialect, "name'\\' || :key", "name'\\' || $1", 1);
-    expect_text(dialect, "$$ ' :key $$ || :key", "$$ ' :key $$ || $1", 1);
-    expect_text(dialect, "$a$ $$ :key $b$ :key $a$ || :key", "$a$ $$ :key $b$ :key $a$ || $1", 1);
+    expect_text(dialect, "$$ ' :topic $$ || :key", "$$ ' :topic $$ || $1", 1);
+    expect_text(dialect, "$a$ $$ :topic $b$ :topic $a$ || :key",
+                "$a$ $$ :topic $b$ :topic $a$ || $1", 1);
     expect_text(dialect, "a$b$ || :key || $b$", "a$b$ || $1 || $b$", 1);
-    expect_text(dialect, "$$ :key", "$$ :key", 0);
+    expect_text(dialect, "$$ :topic", "$$ :topic", 0);
     expect_text(dialect, "/* /* :key */ ' :key */ :key", "/* /* :key */ ' :key */ $1", 1);
     expect_text(dialect, ":value::numeric, a[1:2], '1'::int", "$1::numeric, a[1:2], '1'::int", 1);
     expect_text(dialect, "`:key`", "`$1`", 1);
@@ -176,7 +177,7 @@ Test(query, knows_the_texts_of_postgresql)
 Test(query, knows_the_texts_of_mysql)
 {
     const enum sql_dialect dialect = SQL_MYSQL;
-    expect_text(dialect, "'\\' :key' \"\\\" :key\" :key", "'\\' :key' \"\\\" :key\" ?", 1);
+    expect_text(dialect, "'\\' :topic' \"\\\" :topic\" :key", "'\\' :topic' \"\\\" :topic\" ?", 1);
     expect_text(dialect, "`a\\` = :key", "`a\\` = ?", 1);
     expect_text(dialect, "1 # :key '\n + :key", "1 # :key '\n + ?", 1);
     expect_text(dialect, "/* /* */ :key", "/* /* */ ?", 1);

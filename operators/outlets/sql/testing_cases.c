@@ -228,14 +228,14 @@ void cases_check_warnings(const struct database *database)
     const char *const *upsert = PARAMS("upsert", "daily");
     (void)database->ask("CREATE TABLE daily (date varchar(30) PRIMARY KEY, n int)");
     cases_expect_warning(database, update, "{}", "update", "has found no row");
-    cases_expect_warning(database, upsert, "{\"date\":\"x\"}", "primary_key", NULL);
-    cases_expect_warning(database, upsert, NULL, "primary_key", NULL);
-    cases_expect_warning(database, upsert, "{}", "primary_key", "no field \"date\"");
+    cases_expect(database, upsert, "ABQ", "written");
+    cases_expect(database, upsert, "ABQ {}", "failed at 0: \"key_column\": \"date\"");
+    cases_expect(database, PARAMS("upsert", "daily", "key_column", "date"), "ABQ {}", "written");
     cases_expect_warning(database, update, "{}", "update", NULL);
-    cases_expect_warning(database, PARAMS("write", "INSERT INTO daily VALUES (':value.a', 1)"),
-                         "{}", "quoted:write", "has :value.a inside quotes");
-    cases_expect_warning(database, PARAMS("write", "INSERT INTO daily VALUES ('urn:key :keys', 1)"),
-                         "{}", "quoted:write", NULL);
+    cases_expect(database, PARAMS("write", "INSERT INTO daily VALUES (':value.a', 1)"), "",
+                 "refused: has :value.a inside quotes");
+    cases_expect(database, PARAMS("write", "INSERT INTO daily VALUES ('urn:key :keys', 1)"), "a {}",
+                 "written");
 }
 
 void cases_check_position_table(const struct database *database)
@@ -327,7 +327,7 @@ static void check_replaced_rows(const struct database *database)
 static void check_quoted_key(const struct database *database)
 {
     (void)database->ask("CREATE TABLE login (name varchar(9) PRIMARY KEY, n int)");
-    cases_expect(database, PARAMS("upsert", "login"),
+    cases_expect(database, PARAMS("upsert", "login", "key_column", "name"),
                  "\"guest\" {\"name\":\"guest\",\"n\":1}\n\"a\\u006en\" {\"n\":2}\n"
                  "\"x\"y {\"n\":3}\n\"guest\"",
                  "written");
@@ -340,23 +340,19 @@ void cases_check_foreign_keys(const struct database *database)
     static const char question[] = "SELECT id FROM cart ORDER BY id";
     const char *const *upsert = PARAMS("upsert", "cart");
     (void)database->ask("CREATE TABLE cart (id int PRIMARY KEY, owner int)");
-    cases_expect(database, upsert, others, "failed at 2: the record with the key 7 has id = 1");
-    cases_expect(database, upsert, others, "failed at 2: before the next start");
-    cases_expect(database, upsert, "{\"id\":3} {\"id\":31}\n{\"id\":4}", "failed at 1: \"delete\"");
+    /* Another spelling is the same key. */
+    cases_expect(database, upsert, "007 {\"id\":7}\n\"8\" {\"id\":8.0}\n007\n8", "written");
+    cases_expect(database, upsert, others, "failed at 2: not the primary key of cart");
+    cases_expect(database, upsert, "1", "failed at 0: not the primary key of cart");
     cases_expect(database,
                  PARAMS("upsert", "cart", "delete", "DELETE FROM cart WHERE owner = :key"), others,
                  "written");
     cases_expect_answer(database, question, "7");
-    cases_expect_warning(database, upsert, "{\"id\":7}", "tombstones", "key ABQ has id = 7");
-    cases_expect_warning(database, PARAMS("upsert", "cart", "tombstones", "skip"), "{\"id\":7}",
-                         "tombstones", NULL);
-    /* Another spelling is the same key, and one foreign record casts doubt on its own rows only. */
-    cases_expect(database, upsert, "007 {\"id\":7}\n\"8\" {\"id\":8.0}\n007", "written");
-#define MIXED "2 {\"id\":2}\n{\"id\":3} {\"owner\":0,\"id\":3}\n4 {\"id\":5}\n"
-    cases_expect(database, upsert, MIXED "2\n8", "written");
-    cases_expect(database, upsert, MIXED "4", "failed at 3: not the primary key");
-    cases_expect(database, upsert, MIXED "5", "failed at 3: not the primary key");
-    cases_expect_answer(database, question, "3 5");
+    /* The steps that rewrite a table also take the note away. */
+    (void)database->ask("UPDATE leat_position SET next_offset = 0, last_hash = 0");
+    cases_expect(database, upsert, "7", "written");
+    cases_expect(database, upsert, "{\"id\":3} {\"id\":31}\n{\"id\":4}", "failed at 1: \"delete\"");
+    (void)database->ask("DELETE FROM leat_position");
 }
 
 static void check_numbers_for_times(const struct database *database)
@@ -372,14 +368,12 @@ static void check_numbers_for_times(const struct database *database)
         cases_expect(database, PARAMS("write", "DELETE FROM event WHERE due = :value.due"), record,
                      "failed at 0: a number is not a time");
     }
-    cases_expect_warning(database, PARAMS("upsert", "event"), "{\"id\":1,\"due\":20240229}",
-                         "digits:due", NULL);
-    cases_expect_warning(database, PARAMS("upsert", "event"), "{\"id\":2,\"due\":240301}",
-                         "digits:due", "240301 as a date");
-    cases_expect_warning(database, PARAMS("upsert", "event"), "{\"id\":2,\"clock\":120000}",
-                         "digits:clock", "120000 as HHMMSS");
-    cases_expect_answer(database, "SELECT due FROM event WHERE id < 3 ORDER BY id",
-                        "2024-02-29 2024-03-01");
+    cases_expect(database, PARAMS("upsert", "event"), "1 {\"due\":20240229}", "written");
+    cases_expect(database, PARAMS("upsert", "event"), "2 {\"due\":240301}",
+                 "failed at 0: 240301 as a date");
+    cases_expect(database, PARAMS("upsert", "event"), "2 {\"clock\":120000}",
+                 "failed at 0: 120000 as HHMMSS");
+    cases_expect_answer(database, "SELECT due FROM event WHERE id = 1", "2024-02-29");
 }
 
 static void check_rounded_keys(const struct database *database, const char *local)
@@ -389,17 +383,16 @@ static void check_rounded_keys(const struct database *database, const char *loca
                    "CREATE TABLE reading (at %s(0), d decimal(4,1), n int, PRIMARY KEY (at, d))",
                    local);
     (void)database->ask(text);
-#define ROUNDED "{\"at\":\"2024-05-01T10:00:00.250Z\",\"d\":1.26}"
+#define EXACT "{\"at\":\"2024-05-01T10:00:00.000Z\",\"d\":1.20}"
     const char *const *upsert = PARAMS("upsert", "reading");
-    cases_expect(database, upsert, ROUNDED " {\"n\":1}\n" ROUNDED " {\"n\":2}", "written");
+    cases_expect(database, upsert, EXACT " {\"n\":1}\n" EXACT " {\"n\":2}", "written");
+    cases_expect(database, upsert, "{\"at\":\"2024-05-01T10:00:00.250Z\",\"d\":1.2} {\"n\":3}",
+                 "failed at 0: all digits of \"2024-05-01T");
+    cases_expect(database, upsert, "{\"at\":\"2024-05-01T10:00:00Z\",\"d\":1.24}",
+                 "failed at 0: all digits of \"1.24");
     cases_expect_answer(database, "SELECT n FROM reading", "2");
-    cases_expect_warning(database, upsert, ROUNDED, "precision:at", "all digits of 2024-05-01T");
-    cases_expect_warning(database, upsert, ROUNDED, "precision:d", "all digits of 1.26");
-    cases_expect(database, upsert, ROUNDED, "written");
+    cases_expect(database, upsert, EXACT, "written");
     cases_expect_answer(database, "SELECT count(*) FROM reading", "0");
-    static const char exact[] = "{\"at\":\"2024-05-01T10:00:00.000Z\",\"d\":1.20}";
-    cases_expect_warning(database, upsert, exact, "precision:at", NULL);
-    cases_expect_warning(database, upsert, exact, "precision:d", NULL);
 }
 
 void cases_check_times(const struct database *database, const char *local)
@@ -438,9 +431,9 @@ void cases_check_upsert(const struct database *database, const char *bytes, cons
     (void)database->ask(text);
     cases_expect(
         database, params,
-        "1 {\"name\":\"ann\",\"raw\":\"AP9hYg==\",\"extra\":1}\n"
-        "{\"id\":2} {\"id\":2,\"Name\":\"x\",\"name\":\"bob\",\"city\":\"Bonn\",\"raw\":\"\"}\n"
-        "k {\"id\":3,\"NAME\":\"cy\",\"raw\":\"YWI=\"}\n4 {\"name\":\"di\"}\n"
+        "1 {\"name\":\"ann\",\"raw\":\"AP9hYg==\",\"extra\":null}\n"
+        "{\"id\":2} {\"id\":2,\"Name\":null,\"name\":\"bob\",\"city\":\"Bonn\",\"raw\":\"\"}\n"
+        "3 {\"id\":3,\"NAME\":\"cy\",\"raw\":\"YWI=\"}\n4 {\"name\":\"di\"}\n"
         "2 {\"city\":null}\n1 {}\n{\"id\":4}\n5\n3 {\"city\":\"Kiel\"}",
         "written");
     cases_expect_answer(database, "SELECT name FROM person ORDER BY id", "ann bob cy");
@@ -449,6 +442,10 @@ void cases_check_upsert(const struct database *database, const char *bytes, cons
     (void)snprintf(text, sizeof text, "SELECT lower(%s) FROM person WHERE id <> 2 ORDER BY id",
                    hex);
     cases_expect_answer(database, text, "00ff6162 6162");
+    cases_expect(database, params, "1 {\"extra\":1}",
+                 "failed at 0: no column for the field \"extra\"");
+    cases_expect(database, params, "1 {\"Name\":\"x\",\"name\":\"y\"}",
+                 "failed at 0: the field \"Name\"");
     cases_expect(database, params, "1 {}\n1 {\"raw\":\"a!b=\"}", "failed at 1: bytes in base64");
     cases_expect(database, params, "1 {}\n1 {\"name\":null}", "failed at 1");
     cases_expect(database, params, "1 {}\n9 {\"city\":\"Ulm\"}", "failed at 1");

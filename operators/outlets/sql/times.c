@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <time.h>
 
-enum { ID_SIZE = 128, UTC_SIZE = 48, FRACTION_SIZE = 10 };
+enum { UTC_SIZE = 48, FRACTION_SIZE = 10 };
 
 static bool is_column(struct time_place place)
 {
@@ -63,15 +63,13 @@ leat_status times_check_number(leat_context *ctx, struct time_place place,
     if (place.kind != TIME_CLOCK && !(numeral && (whole == 6 || (mysql && whole == 12)))) {
         return refuse_number(ctx, place, number.text);
     }
-    char id[ID_SIZE];
-    (void)snprintf(id, sizeof id, "digits:%s", place.name);
-    leat_warn_once(ctx, id,
-                   "%s%s: the server reads the digits of the number %s as %s; if it counts days, "
-                   "seconds or their parts, convert it to a text such as %s",
-                   is_column(place) ? "column " : "", place.name, number.text,
-                   place.kind == TIME_CLOCK ? "HHMMSS" : "a date that begins with YYMMDD",
-                   place.kind == TIME_CLOCK ? "12:00:00" : "2024-05-01T12:00:00Z");
-    return LEAT_OK;
+    return leat_fail(
+        ctx, LEAT_ERR_RECORD,
+        "%s%s: the server would read the digits of the number %s as %s, although it may "
+        "count days, seconds or their parts; convert it to a text such as %s",
+        is_column(place) ? "column " : "", place.name, number.text,
+        place.kind == TIME_CLOCK ? "HHMMSS" : "a date that begins with YYMMDD",
+        place.kind == TIME_CLOCK ? "12:00:00" : "2024-05-01T12:00:00Z");
 }
 
 /* ---- Offsets ---- */

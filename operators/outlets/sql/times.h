@@ -22,8 +22,7 @@ struct time_place {
     const char *name; /* of a parameter with its colon, or else of a column of `upsert` */
 };
 
-/** LEAT_ERR_RECORD for a number that cannot be the digits of a date, as 20240501 is. It warns of
- * one that may be. */
+/** LEAT_ERR_RECORD for a number that is not the digits of a whole date, as 20240501 is. */
 leat_status times_check_number(leat_context *ctx, struct time_place place,
                                const struct query_value *value);
 /** Sets the text for the server. A time with an offset becomes the local time of the job's zone, or

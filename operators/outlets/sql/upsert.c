@@ -4,48 +4,45 @@
 #include "base/try.h"
 #include "base/unchanged.h"
 #include "outlets/sql/changes.h"
+#include "outlets/sql/ignored.h"
 #include "record/base64.h"
+#include "record/bytes.h"
 #include "record/extensions/replaced_rows.h"
+#include "record/extensions/wording.h"
 #include "record/json/json.h"
 #include "record/utf8.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
-static void warn_of_collation(const struct upsert_table *table, leat_context *ctx,
-                              const struct upsert_column *column, const char *ignored)
+struct upsert_table upsert_open(const struct statements *statements, enum sql_dialect dialect,
+                                leat_context *ctx)
 {
-    static const char *const cures[] = {
-        [SQL_SQLITE] = "COLLATE BINARY",
-        [SQL_POSTGRESQL] = "the type text with a deterministic collation",
-        [SQL_MYSQL] = "varchar with COLLATE utf8mb4_nopad_bin (utf8mb4_0900_bin in MySQL)"};
-    char id[128];
-    (void)snprintf(id, sizeof id, "collation:%s", column->name);
-    leat_warn_once(ctx, id,
-                   "by the collation of %s, in the primary key of %s, keys that differ only in %s "
-                   "may share a row and overwrite each other. Give the column %s",
-                   column->name, table->name, ignored, cures[table->dialect]);
+    const struct leat_sink_input input = leat_sink_input(ctx);
+    bool deletes = statements->tombstones == STATEMENT_UPSERT;
+    return (struct upsert_table){.name = statements->upsert,
+                                 .dialect = dialect,
+                                 .key_column = leat_param_string(ctx, "key_column"),
+                                 .input = input,
+                                 .deletes = deletes,
+                                 .seen = {.is_watched = deletes && !input.has_old_rows,
+                                          .gets_old_rows = input.has_old_rows && input.same_key}};
 }
 
-leat_status upsert_check(const struct upsert_table *table, leat_context *ctx)
+size_t upsert_count_keys(const struct upsert_table *table)
 {
-    bool keyed = false;
+    size_t count = 0;
     for (size_t i = 0; i < table->count; i++) {
-        const struct upsert_column *column = &table->columns[i];
-        keyed = keyed || column->key;
-        if (column->key && column->folds) {
-            warn_of_collation(table, ctx, column, "upper and lower case, or in accents,");
-        }
+        count += table->columns[i].key;
     }
-    if (keyed) {
-        return LEAT_OK;
-    }
-    return leat_fail(ctx, LEAT_ERR_FATAL,
-                     "\"upsert\": the table %s has no primary key; add one, or give a statement in "
-                     "\"write\"",
-                     table->name);
+    return count;
+}
+
+bool upsert_takes_bare_key(const struct upsert_table *table, const char *column)
+{
+    return strcasecmp(column, "key") == 0 || strcasecmp(column, table->key_column) == 0 ||
+           (table->input.bare_key != NULL && strcasecmp(column, table->input.bare_key) == 0);
 }
 
 /* ---- Values ---- */
@@ -122,31 +119,10 @@ static size_t find_column(const struct upsert_table *table, leat_bytes name, siz
     return similar;
 }
 
-/* Names come from the data, so there is a limit to the warnings. */
-static void warn_of_field(struct upsert_table *table, leat_context *ctx, leat_bytes name)
-{
-    uint64_t hash = 0;
-    for (size_t i = 0; i < name.size; i++) {
-        hash = hash * 1000003 + ((const unsigned char *)name.data)[i];
-    }
-    for (size_t i = 0; i < table->warned_count; i++) {
-        if (table->warned[i] == hash) {
-            return;
-        }
-    }
-    if (table->warned_count == UPSERT_WARNINGS) {
-        return;
-    }
-    table->warned[table->warned_count++] = hash;
-    char id[32];
-    (void)snprintf(id, sizeof id, "column:%" PRIx64, hash);
-    leat_warn_once(ctx, id, "the table %s has no column for the field \"%s\", which is left out",
-                   table->name, leat_utf8_excerpt(name.data, name.size).text);
-}
-
-/* Puts the members of a scanned object at the places of their columns. */
-static void match_fields(struct upsert_table *table, leat_context *ctx, leat_bytes object,
-                         bool warns, leat_json_field *fields)
+/* Puts the members of a scanned object at the places of their columns. With `checks`, one without
+   a column may fail the record. */
+static leat_status match_members(const struct upsert_table *table, leat_context *ctx,
+                                 leat_bytes object, bool checks, leat_json_field *fields)
 {
     leat_json_field name;
     leat_json_field field;
@@ -156,15 +132,34 @@ static void match_fields(struct upsert_table *table, leat_context *ctx, leat_byt
         leat_bytes text = leat_json_bytes(ctx, &name);
         bool exact = false;
         size_t i = find_column(table, text, guess, &exact);
-        if (i < table->count &&
-            (fields[i].kind == LEAT_JSON_ABSENT || (exact && !fields[i].path))) {
+        if (i < table->count && fields[i].kind != LEAT_JSON_ABSENT && exact && !fields[i].path) {
+            /* An exact name replaces one that differs in case. */
+            const leat_bytes other = {fields[i].name, text.size};
+            TRY(checks ? ignored_check(ctx, table->name, other, &fields[i]) : LEAT_OK);
+            fields[i].kind = LEAT_JSON_ABSENT;
+        }
+        if (i < table->count && fields[i].kind == LEAT_JSON_ABSENT) {
             fields[i] = field;
-            fields[i].path = exact; /* An exact name replaces one that differs in case. */
+            fields[i].name = text.data;
+            fields[i].path = exact;
             guess = i + 1;
-        } else if (warns && !exact) {
-            warn_of_field(table, ctx, text);
+        } else if (checks && !exact) {
+            TRY(ignored_check(ctx, table->name, text, &field));
         }
     }
+    return LEAT_OK;
+}
+
+static void match_fields(const struct upsert_table *table, leat_context *ctx, leat_bytes object,
+                         leat_json_field *fields)
+{
+    (void)match_members(table, ctx, object, false, fields);
+}
+
+static bool is_object(leat_bytes text)
+{
+    return text.data != NULL && leat_json_root(text).kind == LEAT_JSON_OBJECT &&
+           leat_json_scan(text, NULL, 0, &(size_t){0}) == NULL;
 }
 
 /* A column of the primary key that the value lacks is a field of the key, or the whole key.
@@ -172,13 +167,12 @@ static void match_fields(struct upsert_table *table, leat_context *ctx, leat_byt
 static struct query_value from_key(struct upsert_table *table, leat_context *ctx, leat_bytes key,
                                    size_t column, bool alone)
 {
-    size_t at = 0;
     if (key.data == NULL) {
         return (struct query_value){0};
     }
-    if (leat_json_root(key).kind == LEAT_JSON_OBJECT && leat_json_scan(key, NULL, 0, &at) == NULL) {
+    if (is_object(key)) {
         leat_json_field *fields = leat_scratch(ctx, table->count * sizeof *fields);
-        match_fields(table, ctx, key, false, fields);
+        match_fields(table, ctx, key, fields);
         return query_field_value(ctx, &fields[column]);
     }
     if (!alone) {
@@ -200,39 +194,74 @@ static struct query_value from_key(struct upsert_table *table, leat_context *ctx
     return (struct query_value){.kind = kind, .bytes = {text, key.size}};
 }
 
-/* A plain key has no name, so that it belongs in this column is a guess. */
-static void warn_of_key(struct upsert_table *table, leat_context *ctx, leat_bytes key,
-                        const char *column)
-{
-    if (leat_json_root(key).kind == LEAT_JSON_OBJECT || strcasecmp(column, "key") == 0) {
-        return;
-    }
-    table->warned_of_key = true;
-    leat_warn_once(ctx, "primary_key",
-                   "the value has no field \"%s\", so this column, the primary key of %s, gets the "
-                   "record's key \"%s\", and records with one key share a row. If that is meant, "
-                   "add the field by \"select\" in the node before; if the database generates the "
-                   "column, give an INSERT in \"write\"",
-                   column, table->name, leat_utf8_excerpt(key.data, key.size).text);
-}
-
 /* ---- The primary key ---- */
 
-static void warn_of_merging(const struct upsert_table *table, leat_context *ctx,
-                            const struct upsert_column *column, leat_bytes value)
+/* A bare key has no name, so only the file can say in which column it belongs. */
+static leat_status check_bare_key(const struct upsert_table *table, leat_context *ctx,
+                                  leat_bytes key, const char *column)
 {
-    if (column->pads && value.size > 0 && ((const char *)value.data)[value.size - 1] == ' ') {
-        warn_of_collation(table, ctx, column, "blanks at their end");
+    if (upsert_takes_bare_key(table, column) || is_object(key)) {
+        return LEAT_OK;
     }
-    if (column->cast != NULL && keys_lose_digits(value, column->places)) {
-        char id[128];
-        (void)snprintf(id, sizeof id, "precision:%s", column->name);
-        leat_warn_once(
-            ctx, id,
-            "the column %s, in the primary key of %s, cannot hold all digits of %s, so "
-            "keys that differ only there share a row. Give it a type with more precision",
-            column->name, table->name, leat_utf8_excerpt(value.data, value.size).text);
+    return leat_fail(
+        ctx, LEAT_ERR_RECORD,
+        "the value has no field \"%s\" for the primary key of %s. If the record's key "
+        "\"%s\" belongs there, so that records with one key share a row, write %s%s%s; "
+        "if the database generates the column, give an INSERT in \"write\"",
+        column, table->name, leat_utf8_excerpt(key.data, key.size).text,
+        leat_words_either(ctx, "\"key_column\": \"", "params.key_column = '"), column,
+        leat_words_either(ctx, "\" in \"params\"", "'"));
+}
+
+/* Whether a column of a fixed width would make the text equal to one with fewer blanks. A text of
+   the full width comes from such a column itself. */
+static bool loses_blanks(const struct upsert_column *column, leat_bytes value)
+{
+    const char *text = value.data;
+    if (column->width == 0 || value.size == 0 || text[value.size - 1] != ' ') {
+        return false;
     }
+    int characters = 0;
+    for (size_t i = 0; i < value.size; i++) {
+        characters += (text[i] & 0xc0) != 0x80;
+    }
+    return characters != column->width;
+}
+
+/* The stored row would not tell which key has written it. */
+static leat_status check_kept_whole(const struct upsert_table *table, leat_context *ctx,
+                                    const struct upsert_column *column, leat_bytes value)
+{
+    bool rounds = column->cast != NULL && keys_lose_digits(value, column->places);
+    if (!rounds && !loses_blanks(column, value)) {
+        return LEAT_OK;
+    }
+    return leat_fail(
+        ctx, LEAT_ERR_RECORD,
+        "the column %s, in the primary key of %s, cannot hold %s of \"%s\", so keys that "
+        "differ only there would share a row. Give it %s the value in the job",
+        column->name, table->name, rounds ? "all digits" : "the last blanks",
+        leat_utf8_excerpt(value.data, value.size).text,
+        rounds ? "a type with more precision, or round" : "the type varchar, or trim");
+}
+
+leat_status upsert_refuse_duplicate(const struct upsert_table *table, leat_context *ctx,
+                                    const char *why)
+{
+    static const char *const fixes[] = {
+        [SQL_SQLITE] = "COLLATE BINARY",
+        [SQL_POSTGRESQL] = "the type text with a deterministic collation",
+        [SQL_MYSQL] = "varchar with COLLATE utf8mb4_nopad_bin (utf8mb4_0900_bin in MySQL)"};
+    for (size_t i = 0; i < table->count; i++) {
+        if (table->columns[i].key && table->columns[i].merges) {
+            return leat_fail(ctx, LEAT_ERR_RECORD,
+                             "%.160s; by the collation of %s, in the primary key of %s, the record "
+                             "would replace the row of another key. Give the column %s, or write "
+                             "equal keys alike, as lower() does",
+                             why, table->columns[i].name, table->name, fixes[table->dialect]);
+        }
+    }
+    return leat_fail(ctx, LEAT_ERR_RECORD, "%s", why);
 }
 
 /* The usual cases need no second reading of the key: it is the one column's value, or an object
@@ -249,78 +278,51 @@ static bool agrees_plainly(const leat_record *record, const struct upsert_row *r
            ((const char *)record->value.data)[key.size - 1] == ',';
 }
 
-static void warn_of_foreign(struct upsert_table *table, leat_context *ctx, leat_bytes key,
-                            const char *column, leat_bytes value)
+/* Whether a tombstone with this record's key would find another row than this record's. */
+static bool is_foreign(struct upsert_table *table, leat_context *ctx, const leat_record *record,
+                       const struct upsert_row *row)
 {
-    (void)snprintf(table->seen.example, sizeof table->seen.example,
-                   "the record with the key %.60s has %.40s = %.60s",
-                   leat_utf8_excerpt(key.data, key.size).text, column,
-                   leat_utf8_excerpt(value.data, value.size).text);
-    leat_warn_once(ctx, "tombstones",
-                   "keys are not the primary key of %s: %s. A tombstone would delete another key's "
-                   "row. Give a statement in \"delete\", or set \"tombstones\" to \"skip\"",
-                   table->name, table->seen.example);
-}
-
-/* Notes whether a tombstone with this record's key would find this record's row. */
-static void compare_key(struct upsert_table *table, leat_context *ctx, const leat_record *record,
-                        const struct upsert_row *row)
-{
-    uint64_t by_key = 0;
-    uint64_t by_value = 0;
-    size_t differs = row->count;
+    bool differs = false;
     for (size_t i = row->count - row->keys; i < row->count; i++) {
-        const struct query_value *value = &row->values[i];
+        const leat_bytes value = row->values[i].bytes;
         struct query_value key = from_key(table, ctx, record->key, row->columns[i], row->keys == 1);
         if (key.kind == QUERY_NULL) {
-            return; /* Such a tombstone fails anyway. */
+            return false; /* Such a tombstone fails anyway. */
         }
-        by_key = keys_hash(by_key, key.bytes);
-        by_value = keys_hash(by_value, value->bytes);
-        if (!keys_are_alike(key.bytes, value->bytes, table->columns[row->columns[i]].folds)) {
-            differs = i;
-        }
+        differs |= leat_bytes_compare(key.bytes, value) != 0 &&
+                   (table->columns[row->columns[i]].merges || !keys_are_alike(key.bytes, value));
     }
-    if (differs == row->count) {
-        table->seen.agreeing++;
-        return;
-    }
-    if (table->seen.foreign == 0) {
-        warn_of_foreign(table, ctx, record->key, table->columns[row->columns[differs]].name,
-                        row->values[differs].bytes);
-    }
-    keys_note_foreign(&table->seen, by_key, by_value);
+    return differs;
 }
 
-/* A record with a value is evidence, and a tombstone is refused if the evidence is against it. */
+/* A record with a value is evidence, and a tombstone fails if the evidence is against it. */
 static leat_status watch_key(struct upsert_table *table, leat_context *ctx,
                              const leat_record *record, const struct upsert_row *row)
 {
-    if (!table->deletes || record->key.data == NULL ||
+    struct keys_seen *seen = &table->seen;
+    if (!seen->is_watched || record->key.data == NULL || row->deleted != seen->has_note ||
         leat_header_find(record, LEAT_REPLACES_HEADER).data != NULL) {
         return LEAT_OK;
     }
     if (!row->deleted) {
-        if (agrees_plainly(record, row)) {
-            table->seen.agreeing++;
-        } else if (!keys_are_settled(&table->seen)) {
-            compare_key(table, ctx, record, row);
-        }
-        return LEAT_OK;
+        seen->needs_note = !agrees_plainly(record, row) && is_foreign(table, ctx, record, row);
+        return seen->needs_note ? LEAT_ERR_RECORD : LEAT_OK; /* keys_write tries the batch again. */
     }
-    uint64_t hash = 0;
-    for (size_t i = row->count - row->keys; i < row->count && table->seen.foreign > 0; i++) {
-        hash = keys_hash(hash, row->values[i].bytes);
-    }
-    if (hash == 0 || !keys_doubt(&table->seen, hash)) {
-        return LEAT_OK;
-    }
-    return leat_fail(ctx, LEAT_ERR_RECORD,
-                     "the tombstone of %s could delete another key's row, because keys are not the "
-                     "primary key of %s: %s. Give a statement in \"delete\", or set "
-                     "\"tombstones\" to \"skip\", before the next start: it would not know this",
-                     leat_utf8_excerpt(record->key.data, record->key.size).text, table->name,
-                     table->seen.example);
+    return leat_fail(
+        ctx, LEAT_ERR_RECORD,
+        "the tombstone of %s could delete another key's row, because the sink has "
+        "written records whose keys are not the primary key of %s. Give a statement in "
+        "\"delete\" that finds the rows of :key, or set \"tombstones\" to \"skip\"",
+        leat_utf8_excerpt(record->key.data, record->key.size).text, table->name);
+}
+
+/* Whether the column is one of those that find the record's row. upsert_list_steps leaves this
+   header only on a record whose former primary key is not known. */
+static bool finds_row(const struct upsert_table *table, const leat_record *record, size_t column)
+{
+    return table->may_use_row_key && leat_header_find(record, LEAT_MAY_REPLACE_HEADER).data != NULL
+               ? table->columns[column].in_row_key
+               : table->columns[column].key;
 }
 
 static leat_status bind_keys(struct upsert_table *table, leat_context *ctx,
@@ -330,7 +332,7 @@ static leat_status bind_keys(struct upsert_table *table, leat_context *ctx,
     leat_bytes deleted = changes_deleted_row(record);
     leat_bytes key = deleted.data != NULL ? deleted : record->key;
     for (size_t i = 0; i < table->count; i++) {
-        if (!table->columns[i].key) {
+        if (!finds_row(table, record, i)) {
             continue;
         }
         struct query_value value = fields[i].kind != LEAT_JSON_ABSENT
@@ -342,10 +344,10 @@ static leat_status bind_keys(struct upsert_table *table, leat_context *ctx,
                              table->name, table->columns[i].name,
                              row->deleted ? "key of a tombstone" : "value or the key");
         }
-        if (fields[i].kind == LEAT_JSON_ABSENT && !row->deleted && !table->warned_of_key) {
-            warn_of_key(table, ctx, record->key, table->columns[i].name);
+        if (fields[i].kind == LEAT_JSON_ABSENT && !row->deleted) {
+            TRY(check_bare_key(table, ctx, record->key, table->columns[i].name));
         }
-        warn_of_merging(table, ctx, &table->columns[i], value.bytes);
+        TRY(check_kept_whole(table, ctx, &table->columns[i], value.bytes));
         row->columns[row->count] = i;
         row->values[row->count++] = value;
     }
@@ -354,21 +356,6 @@ static leat_status bind_keys(struct upsert_table *table, leat_context *ctx,
 
 /* ---- Replaced rows ---- */
 
-static bool is_object(leat_bytes text)
-{
-    return text.data != NULL && leat_json_root(text).kind == LEAT_JSON_OBJECT &&
-           leat_json_scan(text, NULL, 0, &(size_t){0}) == NULL;
-}
-
-static size_t count_keys(const struct upsert_table *table)
-{
-    size_t count = 0;
-    for (size_t i = 0; i < table->count; i++) {
-        count += table->columns[i].key;
-    }
-    return count;
-}
-
 /* Returns the primary key that bind_keys finds for a row, as an object. It is null if it lacks a
    column. A row that is null has only its key. */
 static leat_bytes primary_key_of(struct upsert_table *table, leat_context *ctx, leat_bytes row,
@@ -376,8 +363,8 @@ static leat_bytes primary_key_of(struct upsert_table *table, leat_context *ctx, 
 {
     leat_json_field *fields = leat_scratch(ctx, 2 * table->count * sizeof *fields);
     leat_json_field *of_key = fields + table->count;
-    match_fields(table, ctx, is_object(row) ? row : (leat_bytes){"{}", 2}, false, fields);
-    match_fields(table, ctx, is_object(key) ? key : (leat_bytes){"{}", 2}, false, of_key);
+    match_fields(table, ctx, is_object(row) ? row : (leat_bytes){"{}", 2}, fields);
+    match_fields(table, ctx, is_object(key) ? key : (leat_bytes){"{}", 2}, of_key);
     leat_json_writer *writer = leat_json_begin(ctx);
     for (size_t i = 0; i < table->count; i++) {
         const leat_json_field *field = fields[i].kind != LEAT_JSON_ABSENT ? &fields[i] : &of_key[i];
@@ -386,7 +373,7 @@ static leat_bytes primary_key_of(struct upsert_table *table, leat_context *ctx, 
         }
         if (field->kind == LEAT_JSON_ABSENT || field->kind == LEAT_JSON_NULL) {
             bool is_whole_key =
-                field->kind == LEAT_JSON_ABSENT && !is_object(key) && count_keys(table) == 1;
+                field->kind == LEAT_JSON_ABSENT && !is_object(key) && upsert_count_keys(table) == 1;
             return is_whole_key ? key : (leat_bytes){0};
         }
         leat_json_put_field(writer, table->columns[i].name, field);
@@ -394,24 +381,40 @@ static leat_bytes primary_key_of(struct upsert_table *table, leat_context *ctx, 
     return leat_json_end(writer);
 }
 
+static size_t count_fields(leat_bytes object)
+{
+    size_t count = 0;
+    leat_json_field name, value;
+    for (size_t at = 0; leat_json_next(object, &at, &name, &value);) {
+        count++;
+    }
+    return count;
+}
+
+/* Whether the key has just the columns `in_row_key`. That of a ranking also has the rank. */
+static bool is_row_key(const struct upsert_table *table, leat_bytes key)
+{
+    size_t count =
+        is_object(key) ? count_fields(key) : leat_json_root(key).kind != LEAT_JSON_OBJECT;
+    return table->may_use_row_key && count == table->input.key.count;
+}
+
 /* Returns the primary key for a tombstone whose row is not known, or null. With fewer columns than
    its key has, the primary key of a ranking could name the row of another rank. */
 static leat_bytes primary_key_of_unknown(struct upsert_table *table, leat_context *ctx,
                                          leat_bytes key, leat_bytes columns)
 {
-    size_t keys = count_keys(table), given = 0;
+    size_t keys = upsert_count_keys(table);
     for (size_t i = 0; keys == 1 && i < table->count; i++) {
         if (table->columns[i].key && strcasecmp(table->columns[i].name, "key") == 0 &&
             !is_object(key)) {
             return key;
         }
     }
-    leat_json_field name, value;
     bool is_ranked = !is_object(key) && is_object(columns);
-    for (size_t at = 0; is_ranked && leat_json_next(columns, &at, &name, &value);) {
-        given++;
-    }
-    return given > keys ? (leat_bytes){0} : primary_key_of(table, ctx, (leat_bytes){0}, columns);
+    return is_ranked && count_fields(columns) > keys
+               ? (leat_bytes){0}
+               : primary_key_of(table, ctx, (leat_bytes){0}, columns);
 }
 
 static bool is_same_key(leat_bytes one, leat_bytes other)
@@ -433,6 +436,15 @@ size_t upsert_list_steps(struct upsert_table *table, leat_context *ctx, const le
         old.size > 0 ? primary_key_of(table, ctx, old, record->key)
                      : primary_key_of_unknown(table, ctx, record->key,
                                               leat_header_find(record, LEAT_MAY_REPLACE_HEADER));
+    if (old.size == 0 && is_row_key(table, record->key) &&
+        (!is_object(record->key) ||
+         primary_key_of(table, ctx, (leat_bytes){0}, record->key).data == NULL)) {
+        /* The row may have been written before the job had `same_key`. */
+        if (!table->seen.knows_all_rows) {
+            scratch_set_header(ctx, &steps[0], LEAT_MAY_REPLACE_HEADER, record->key);
+        }
+        return has_row || !table->seen.knows_all_rows;
+    }
     if (deleted.data == NULL || (has_row && old.size == 0)) {
         return has_row;
     }
@@ -459,7 +471,7 @@ static void bind_replaced(struct upsert_table *table, leat_context *ctx, leat_by
         return;
     }
     leat_json_field *fields = leat_scratch(ctx, table->count * sizeof *fields);
-    match_fields(table, ctx, old, false, fields);
+    match_fields(table, ctx, old, fields);
     for (size_t i = 0; i < table->count; i++) {
         const struct upsert_column *column = &table->columns[i];
         const leat_json_field *field = &fields[i];
@@ -532,14 +544,16 @@ leat_status upsert_bind(struct upsert_table *table, leat_context *ctx, const lea
     if (!row->deleted) {
         TRY(leat_json_object(ctx, record->value, NULL, 0));
     }
-    match_fields(table, ctx, row->deleted ? (leat_bytes){"{}", 2} : record->value, true, fields);
+    TRY(match_members(table, ctx, row->deleted ? (leat_bytes){"{}", 2} : record->value, true,
+                      fields));
     if (find_lacking(table, ctx, record, fields, row) != LEAT_OK) {
         return LEAT_ERR_RECORD;
     }
     for (size_t i = 0; i < table->count; i++) {
         const struct upsert_column *column = &table->columns[i];
-        row->keys += column->key;
-        if (!column->key && !column->generated && fields[i].kind != LEAT_JSON_ABSENT) {
+        row->keys += finds_row(table, record, i);
+        if (!finds_row(table, record, i) && !column->generated &&
+            fields[i].kind != LEAT_JSON_ABSENT) {
             row->columns[row->count] = i;
             row->values[row->count++] = query_field_value(ctx, &fields[i]);
         }
@@ -559,154 +573,7 @@ leat_status upsert_bind(struct upsert_table *table, leat_context *ctx, const lea
 
 bool upsert_is_alike(const struct upsert_row *row, const struct upsert_row *other)
 {
-    return row->deleted == other->deleted && row->count == other->count &&
-           (row->lacking == NULL) == (other->lacking == NULL) &&
+    return row->deleted == other->deleted && row->keys == other->keys &&
+           row->count == other->count && (row->lacking == NULL) == (other->lacking == NULL) &&
            memcmp(row->columns, other->columns, row->count * sizeof *row->columns) == 0;
-}
-
-/* ---- Statements ---- */
-
-struct writing {
-    const struct upsert_table *table;
-    const struct upsert_row *row;
-    char *end;
-};
-
-static void put(struct writing *w, const char *text)
-{
-    w->end = stpcpy(w->end, text);
-}
-
-/* Writes the pattern for some values of the row, with @ as the column and ? as the parameter. */
-static void put_each(struct writing *w, size_t first, size_t end, const char *pattern,
-                     const char *between)
-{
-    enum { MARK_SIZE = 24 };
-    char quote = w->table->dialect == SQL_MYSQL ? '`' : '"';
-    for (size_t i = first; i < end; i++) {
-        put(w, i == first ? "" : between);
-        for (const char *at = pattern; *at != 0; at++) {
-            if (*at == '?' && w->table->dialect == SQL_POSTGRESQL) {
-                w->end += snprintf(w->end, MARK_SIZE, "$%zu", i + 1);
-                continue;
-            }
-            if (*at != '@') {
-                *w->end++ = *at;
-                continue;
-            }
-            *w->end++ = quote;
-            for (const char *c = w->table->columns[w->row->columns[i]].name; *c != 0; c++) {
-                w->end = mempcpy(w->end, (char[]){*c, *c}, *c == quote ? 2 : 1);
-            }
-            *w->end++ = quote;
-        }
-    }
-    *w->end = 0;
-}
-
-static void put_where(struct writing *w)
-{
-    size_t first = w->row->count - w->row->keys;
-    put(w, " WHERE ");
-    /* A column that was added after the row is NULL. */
-    put_each(w, 0, w->row->deleted ? first : 0, "(@ IS NULL OR @ = ?) AND ", "");
-    for (size_t i = first; i < w->row->count; i++) {
-        const char *cast = w->table->columns[w->row->columns[i]].cast;
-        put(w, i == first ? "" : " AND ");
-        put_each(w, i, i + 1, cast == NULL ? "@ = ?" : "@ = CAST(? AS ", "");
-        put(w, cast == NULL ? "" : cast);
-        put(w, cast == NULL ? "" : ")");
-    }
-    /* This is always true. It gives these parameters a type even if no INSERT follows. */
-    put_each(w, first - w->row->identities, first, " AND ?::bigint IS NOT NULL", "");
-}
-
-/* How many of the row's first values an UPDATE sets. */
-static size_t count_others(const struct upsert_row *row)
-{
-    return row->count - row->keys - row->identities;
-}
-
-static void put_update(struct writing *w)
-{
-    size_t others = count_others(w->row);
-    put(w, "UPDATE ");
-    put(w, w->table->name);
-    put(w, " SET ");
-    put_each(w, 0, others > 0 ? others : 1, others > 0 ? "@ = ?" : "@ = @", ", ");
-    put_where(w);
-}
-
-static void put_insert(struct writing *w, const char *before, const char *after)
-{
-    put(w, "INSERT INTO ");
-    put(w, w->table->name);
-    put(w, " (");
-    put_each(w, 0, w->row->count, "@", ", ");
-    put(w, before);
-    put_each(w, 0, w->row->count, "?", ", ");
-    put(w, after);
-}
-
-/* PostgreSQL checks NOT NULL before ON CONFLICT, so a row with absent fields is updated first. */
-static void put_merge(struct writing *w)
-{
-    size_t others = count_others(w->row);
-    if (w->row->count == w->table->count && !w->table->deferrable) {
-        put_insert(w, ") OVERRIDING SYSTEM VALUE VALUES (", ")");
-    } else {
-        put(w, "WITH leat_found AS (");
-        if (others > 0) {
-            put_update(w);
-        } else {
-            put(w, "SELECT FROM ");
-            put(w, w->table->name);
-            put_where(w);
-        }
-        put(w, others > 0 ? " RETURNING 1) " : ") ");
-        if (w->row->lacking != NULL) { /* Plain SQL can raise an error only by a bad cast. */
-            put(w, "SELECT ('" UPSERT_NO_ROW
-                   " ' || count(*))::integer FROM leat_found HAVING count(*) = 0");
-            return;
-        }
-        put_insert(w, ") OVERRIDING SYSTEM VALUE SELECT ",
-                   " WHERE NOT EXISTS (SELECT FROM leat_found)");
-    }
-    if (w->table->deferrable) {
-        return;
-    }
-    put(w, " ON CONFLICT (");
-    put_each(w, w->row->count - w->row->keys, w->row->count, "@", ", ");
-    put(w, others > 0 ? ") DO UPDATE SET " : ") DO NOTHING");
-    put_each(w, 0, others, "@ = excluded.@", ", ");
-}
-
-const char *upsert_text(const struct upsert_table *table, leat_context *ctx,
-                        const struct upsert_row *row, enum upsert_form form)
-{
-    /* A name is written at most four times, and each of its bytes twice. */
-    size_t size = 2 * strlen(table->name) + 256;
-    for (size_t i = 0; i < row->count; i++) {
-        const struct upsert_column *column = &table->columns[row->columns[i]];
-        size += 8 * strlen(column->name) + (column->cast == NULL ? 0 : strlen(column->cast)) + 128;
-    }
-    char *text = leat_scratch(ctx, size);
-    struct writing w = {table, row, text};
-    switch (form) {
-    case UPSERT_DELETE:
-        put(&w, "DELETE FROM ");
-        put(&w, table->name);
-        put_where(&w);
-        break;
-    case UPSERT_UPDATE:
-        put_update(&w);
-        break;
-    case UPSERT_INSERT:
-        put_insert(&w, ") VALUES (", ")");
-        break;
-    case UPSERT_MERGE:
-        put_merge(&w);
-        break;
-    }
-    return text;
 }

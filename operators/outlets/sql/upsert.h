@@ -8,24 +8,27 @@
 #define LEAT_OUTLETS_UPSERT_H
 
 #include "outlets/sql/keys.h"
+#include "outlets/sql/statements.h"
+#include "record/extensions/sink_input.h"
 
 struct upsert_column {
     const char *name;
-    /* These three are for the primary key. The column may round a value to `places` (-1: to a day),
+    /* These four are for the primary key. The column may round a value to `places` (-1: to a day),
        and then a key finds its row only after a cast to this type. */
     const char *cast;
     int places;
-    bool folds, pads; /* Its collation ignores case or accents, or blanks at the end. */
-    bool key;         /* It is part of the primary key. */
-    bool generated;   /* The database computes it, so its field is ignored. */
-    bool identity;    /* It is generated, but a new row may bring its value. */
-    bool binary;      /* Its field is base64. */
+    bool merges;     /* Its collation may ignore case, accents, or blanks at the end. */
+    int width;       /* It fills its texts with blanks to so many characters, or this is 0. */
+    bool key;        /* It is part of the primary key. */
+    bool leads;      /* It is the first column of the primary key. */
+    bool in_row_key; /* It is part of the key of the sink's input. primary_key.c sets it. */
+    bool generated;  /* The database computes it, so its field is ignored. */
+    bool identity;   /* It is generated, but a new row may bring its value. */
+    bool binary;     /* Its field is base64. */
     bool json;
     bool varbit;
     bool verbatim; /* A string or an integer that was written to it equals what it stores. */
 };
-
-enum { UPSERT_WARNINGS = 100 };
 
 /** UPSERT_MERGE fails with this text in the message if a row that must exist does not. */
 #define UPSERT_NO_ROW "leat found no row"
@@ -36,11 +39,11 @@ struct upsert_table {
     enum sql_dialect dialect;
     struct upsert_column *columns;
     size_t count;
-    uint64_t warned[UPSERT_WARNINGS]; /* hashes of the fields that had no column */
-    size_t warned_count;
-    bool warned_of_key;
-    bool deferrable; /* PostgreSQL checks the primary key late, which excludes ON CONFLICT. */
-    bool deletes;    /* Tombstones delete rows by the primary key. */
+    const char *key_column; /* This parameter may be empty. */
+    struct leat_sink_input input;
+    bool updates_first; /* PostgreSQL cannot use ON CONFLICT, as for a key that is checked late. */
+    bool deletes;       /* Tombstones delete rows by the primary key. */
+    bool may_use_row_key; /* The columns `in_row_key` find a row whose primary key is not known. */
     struct keys_seen seen;
 };
 
@@ -60,8 +63,14 @@ enum upsert_form {
     UPSERT_MERGE   /* both in one statement of PostgreSQL */
 };
 
-/** Refuses a table without a primary key, and warns of one that merges different keys. */
-leat_status upsert_check(const struct upsert_table *table, leat_context *ctx);
+/** In `open`. Returns the table without its columns. */
+struct upsert_table upsert_open(const struct statements *statements, enum sql_dialect dialect,
+                                leat_context *ctx);
+
+size_t upsert_count_keys(const struct upsert_table *table);
+/** Whether a key that is not an object is known to be the value of this column. */
+bool upsert_takes_bare_key(const struct upsert_table *table, const char *column);
+
 enum { UPSERT_STEP_LIMIT = 2 };
 
 /** Lists the records that stand for this one, and returns their number. That is the record itself,
@@ -73,9 +82,14 @@ leat_status upsert_bind(struct upsert_table *table, leat_context *ctx, const lea
                         struct upsert_row *row);
 /** Whether two rows have the same statements. `other` may be all zero. */
 bool upsert_is_alike(const struct upsert_row *row, const struct upsert_row *other);
-/** The statement, in scratch memory. Its parameters are the row's values, in their order. */
+/** The statement, in scratch memory. Its parameters are the row's values, in their order. In MySQL,
+ *  UPDATE and DELETE then take each key whose column `merges` once more. */
 const char *upsert_text(const struct upsert_table *table, leat_context *ctx,
                         const struct upsert_row *row, enum upsert_form form);
+/** Words the failure of an INSERT that has met the primary key, although no UPDATE found the row.
+ *  `why` is the database's text. */
+leat_status upsert_refuse_duplicate(const struct upsert_table *table, leat_context *ctx,
+                                    const char *why);
 /** Turns the base64 of a string into its bytes. False: the value is something else. */
 bool upsert_decode(leat_context *ctx, struct query_value *value);
 

@@ -6,6 +6,9 @@
 #include "base/try.h"
 #include "outlets/plugin.h"
 #include "outlets/sql/position.h"
+#include "outlets/sql/primary_key.h"
+#include "record/extensions/sink_settings.h"
+#include "record/extensions/wording.h"
 #include "table.h"
 
 #include <stdio.h>
@@ -46,6 +49,27 @@ static int out_of_time(void *opaque)
 {
     const struct outlet *outlet = opaque;
     return now_ms() > outlet->deadline_ms;
+}
+
+/* SQLite's own handler soon sleeps for 100 ms, and so misses the short gaps between the batches of
+   another sink. */
+static int await_lock(void *opaque, int tries)
+{
+    const struct outlet *outlet = opaque;
+    (void)tries;
+    (void)sqlite3_sleep(1);
+    return now_ms() < outlet->deadline_ms - outlet->timeout_ms / 2;
+}
+
+/* Runs a statement that reads before it writes. SQLite does not wait for the lock then, since that
+   could be a deadlock. */
+static int run_when_free(struct outlet *outlet, const char *text)
+{
+    int code = sqlite3_exec(outlet->connection, text, NULL, NULL, NULL);
+    while ((code & 0xff) == SQLITE_BUSY && await_lock(outlet, 0)) {
+        code = sqlite3_exec(outlet->connection, text, NULL, NULL, NULL);
+    }
+    return code;
 }
 
 /* What a code of SQLite means for the host, unless a record is at fault. */
@@ -151,7 +175,7 @@ static leat_status prepare_statement(struct outlet *outlet, leat_context *ctx, i
 
 static leat_status describe_table(struct outlet *outlet, leat_context *ctx)
 {
-    const struct upsert_table *table = &outlet->target.table;
+    struct upsert_table *table = &outlet->target.table;
     if (table->name == NULL) {
         return LEAT_OK;
     }
@@ -160,7 +184,7 @@ static leat_status describe_table(struct outlet *outlet, leat_context *ctx)
         return failed(outlet, ctx, code);
     }
     return table->count > 0
-               ? upsert_check(table, ctx)
+               ? primary_key_check(table, ctx)
                : leat_fail(ctx, LEAT_ERR_FATAL, "\"upsert\": no such table: %s", table->name);
 }
 
@@ -172,10 +196,7 @@ static leat_status prepare_queries(struct outlet *outlet, leat_context *ctx)
             TRY(prepare_statement(outlet, ctx, i));
         }
     }
-    outlet->target.table =
-        (struct upsert_table){.name = outlet->statements.upsert,
-                              .dialect = SQL_SQLITE,
-                              .deletes = outlet->statements.tombstones == STATEMENT_UPSERT};
+    outlet->target.table = upsert_open(&outlet->statements, SQL_SQLITE, ctx);
     outlet->values = calloc(outlet->statements.most + 1, sizeof *outlet->values);
     return outlet->values != NULL ? describe_table(outlet, ctx)
                                   : leat_fail(ctx, LEAT_ERR_RETRY, "out of memory");
@@ -194,11 +215,15 @@ static leat_status choose_foreign_keys(struct outlet *outlet, leat_context *ctx)
                                  "SELECT t.name FROM sqlite_schema t, "
                                  "pragma_foreign_key_list(t.name) WHERE t.type = 'table'",
                                  &asking);
-    if (status == LEAT_OK && sqlite3_step(asking) == SQLITE_ROW) {
-        leat_warn_once(ctx, "foreign_keys",
-                       "the table %s declares a foreign key, which SQLite does not enforce unless "
-                       "\"foreign_keys\" is true; false turns this warning off",
-                       (const char *)sqlite3_column_text(asking, 0));
+    if (status == LEAT_OK && !leat_sink_input(ctx).only_reads &&
+        sqlite3_step(asking) == SQLITE_ROW) {
+        status = leat_fail(ctx, LEAT_ERR_FATAL,
+                           "the table %s declares a foreign key, which SQLite enforces only on "
+                           "request; write %s to enforce it, or false to write as without it",
+                           (const char *)sqlite3_column_text(asking, 0),
+                           leat_words_either(ctx, "\"foreign_keys\": true in \"params\"",
+                                             "params.foreign_keys = true"));
+        status = leat_sink_setting_status(ctx, status);
     }
     (void)sqlite3_finalize(asking);
     return status;
@@ -228,9 +253,9 @@ static leat_status connect_file(struct outlet *outlet, leat_context *ctx)
                          path, sqlite3_errmsg(outlet->connection));
     }
     (void)sqlite3_extended_result_codes(outlet->connection, 1);
-    (void)sqlite3_busy_timeout(outlet->connection, (int)(outlet->timeout_ms / 2));
+    (void)sqlite3_busy_handler(outlet->connection, await_lock, outlet);
     sqlite3_progress_handler(outlet->connection, PROGRESS_STEPS, out_of_time, outlet);
-    code = sqlite3_exec(outlet->connection, "PRAGMA journal_mode = WAL", NULL, NULL, NULL);
+    code = run_when_free(outlet, "PRAGMA journal_mode = WAL");
     return code == SQLITE_OK ? choose_foreign_keys(outlet, ctx) : failed(outlet, ctx, code);
 }
 
@@ -306,9 +331,9 @@ static leat_status prepare_positions(struct outlet *outlet, leat_context *ctx)
     if (outlet->own[POSITION_MOVE] != NULL) {
         return LEAT_OK;
     }
-    leat_status status = prepare_own(outlet, ctx, POSITION_CREATE);
-    int code = status == LEAT_OK ? run(outlet->own[POSITION_CREATE]) : SQLITE_OK;
-    status = code == SQLITE_OK ? status : failed(outlet, ctx, code);
+    int code =
+        run_when_free(outlet, position_text(ctx, POSITION_CREATE, SQL_SQLITE, outlet->table));
+    leat_status status = code == SQLITE_OK ? LEAT_OK : failed(outlet, ctx, code);
     for (int i = POSITION_READ; i <= POSITION_MOVE && status == LEAT_OK; i++) {
         status = prepare_own(outlet, ctx, i);
     }
@@ -360,6 +385,13 @@ static leat_status write_row(struct outlet *outlet, leat_context *ctx, const lea
     if (code == SQLITE_NOTFOUND && row.lacking != NULL) {
         return leat_fail(ctx, LEAT_ERR_RECORD, "%s", row.lacking);
     }
+    if (code == SQLITE_RANGE) {
+        return LEAT_ERR_RECORD;
+    }
+    if (code == SQLITE_CONSTRAINT_PRIMARYKEY) {
+        return upsert_refuse_duplicate(&outlet->target.table, ctx,
+                                       sqlite3_errmsg(outlet->connection));
+    }
     if (code == SQLITE_MISMATCH) { /* Only an INTEGER PRIMARY KEY gives this code. */
         return leat_fail(ctx, LEAT_ERR_RECORD,
                          "column %s: %s; this primary key takes only integers",
@@ -390,8 +422,8 @@ static leat_status write_record(struct outlet *outlet, leat_context *ctx, const 
     const struct query *query = &outlet->statements.of[kind].query;
     TRY(statement_bind(&outlet->statements.of[kind], ctx, record, outlet->values));
     for (size_t i = 0; i < query->count; i++) {
-        values_bind(ctx, outlet->compiled[kind], (int)i + 1, query->parameters[i].name,
-                    &outlet->values[i], outlet->forms[kind][i]);
+        TRY(values_bind(ctx, outlet->compiled[kind], (int)i + 1, query->parameters[i].name,
+                        &outlet->values[i], outlet->forms[kind][i]));
     }
     /* The total also counts what the trigger of a view changes. */
     sqlite3_int64 before = sqlite3_total_changes64(outlet->connection);
@@ -434,13 +466,21 @@ static leat_status write_batch(void *self, leat_context *ctx, leat_batch *batch)
     return status;
 }
 
+static leat_status write_watched(void *self, leat_context *ctx, leat_batch *batch)
+{
+    static const leat_outlet calls = {.position = read_position, .write = write_batch};
+    struct outlet *outlet = self;
+    return keys_write(&outlet->target.table.seen, &calls, self, ctx, batch);
+}
+
 static const leat_param params[] = {
     {"file", LEAT_PARAM_STRING, NULL, "the database; a relative path begins at the topology file"},
     STATEMENTS_PARAMS,
-    {"foreign_keys", LEAT_PARAM_BOOL, "false", "whether SQLite enforces the schema's foreign keys"},
+    {"foreign_keys", LEAT_PARAM_BOOL, "false",
+     "whether SQLite enforces foreign keys; required if the schema has any"},
     {0}};
 
 SINK_PLUGIN(.flags = LEAT_OUTLET_POSITIONS | LEAT_OUTLET_CHECKS, .name = "sqlite", .version = "1.0",
             .summary = "Writes records into an SQLite database, each exactly once",
-            .params = params, .open = open_outlet, .position = read_position, .write = write_batch,
-            .close = close_outlet);
+            .params = params, .open = open_outlet, .position = read_position,
+            .write = write_watched, .close = close_outlet);

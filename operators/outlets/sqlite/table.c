@@ -13,14 +13,14 @@ static const char *text_of(leat_context *ctx, sqlite3_stmt *statement, int colum
     return text == NULL ? "" : scratch_copy(ctx, text, strlen(text)).data;
 }
 
-/* The collation stays unknown if the table's name is written in quotes. */
+/* The collation stays unknown if the table's name is written in quotes, so it may merge keys. */
 static void read_collation(sqlite3 *connection, const char *table, struct upsert_column *column)
 {
     const char *collation = NULL;
+    column->merges = column->key;
     if (column->key && sqlite3_table_column_metadata(connection, NULL, table, column->name, NULL,
                                                      &collation, NULL, NULL, NULL) == SQLITE_OK) {
-        column->folds = sqlite3_stricmp(collation, "NOCASE") == 0;
-        column->pads = sqlite3_stricmp(collation, "RTRIM") == 0;
+        column->merges = sqlite3_stricmp(collation, "BINARY") != 0;
     }
 }
 
@@ -45,6 +45,7 @@ int table_describe(struct table *target, sqlite3 *connection, leat_context *ctx)
         table->columns[table->count++] =
             (struct upsert_column){.name = text_of(ctx, asking, INFO_NAME),
                                    .key = sqlite3_column_int(asking, INFO_KEY) > 0,
+                                   .leads = sqlite3_column_int(asking, INFO_KEY) == 1,
                                    .generated = sqlite3_column_int(asking, INFO_HIDDEN) > 0,
                                    .verbatim = true,
                                    .binary = strcasestr(type, "BLOB") != NULL};
@@ -71,9 +72,9 @@ static int run(struct table *target, sqlite3 *connection, leat_context *ctx,
         if (column->binary && value->kind != QUERY_NULL) {
             (void)sqlite3_bind_blob(*statement, (int)i + 1, value->bytes.data,
                                     (int)value->bytes.size, SQLITE_STATIC);
-        } else {
-            values_bind(ctx, *statement, (int)i + 1, column->name, value,
-                        target->forms[row->columns[i]]);
+        } else if (values_bind(ctx, *statement, (int)i + 1, column->name, value,
+                               target->forms[row->columns[i]]) != LEAT_OK) {
+            return SQLITE_RANGE;
         }
     }
     (void)sqlite3_step(*statement);

@@ -15,7 +15,8 @@ struct table {
 
 /** Reads the table's columns, which are none if it is missing. Returns a code of SQLite. */
 int table_describe(struct table *target, sqlite3 *connection, leat_context *ctx);
-/** Returns a code of SQLite, and SQLITE_NOTFOUND if a row that must exist does not. */
+/** Returns a code of SQLite, and SQLITE_NOTFOUND if a row that must exist does not. With
+ *  SQLITE_RANGE a value does not fit its column, and the message is set. */
 int table_write(struct table *target, sqlite3 *connection, leat_context *ctx,
                 const struct upsert_row *row);
 void table_finish(struct table *target);

@@ -156,18 +156,6 @@ Test(sqlite, binds_fields_as_the_types_of_the_database)
     close_outlet(outlet);
 }
 
-Test(sqlite, warns_of_a_number_that_its_column_cannot_hold)
-{
-    execute("CREATE TABLE bound (value real)");
-    struct outlet *outlet =
-        open_outlet("INSERT INTO bound VALUES (round(1, 1) * :value.v - :value.v + 1)");
-    expect_value(outlet, "{\"v\":0.30000000000000004}", "real 1.0");
-    cr_expect_null(warnings_find(warnings, "s", "digits::value.v"));
-    expect_value(outlet, "{\"v\":1.000000000000000001}", "real 1.0");
-    cr_expect_not_null(warnings_find(warnings, "s", "digits::value.v"));
-    close_outlet(outlet);
-}
-
 static char *ask(const char *text)
 {
     static char answer[4096];
@@ -185,8 +173,19 @@ static char *ask(const char *text)
     return answer;
 }
 
-static const char *const usual[] = {"file", file, NULL};
+static const char *const usual[] = {"file", file, "key_column", "id", NULL};
 static const struct database db = {usual, ask};
+
+Test(sqlite, fails_a_number_that_its_column_cannot_hold)
+{
+    execute("CREATE TABLE bound (value real)");
+    struct outlet *outlet =
+        open_outlet("INSERT INTO bound VALUES (round(1, 1) * :value.v - :value.v + 1)");
+    expect_value(outlet, "{\"v\":0.30000000000000004}", "real 1.0");
+    close_outlet(outlet);
+    cases_expect(&db, PARAMS("write", "INSERT INTO bound VALUES (2 * :value.v)"),
+                 "k {\"v\":1.000000000000000001}", "failed at 0: would lose digits");
+}
 
 Test(sqlite, a_number_is_one_beside_numbers_and_a_text_beside_texts)
 {
@@ -216,9 +215,8 @@ Test(sqlite, upsert_minds_keys_that_are_not_its_primary_key)
 {
     cases_check_foreign_keys(&db);
     (void)db.ask("CREATE TABLE link (code text COLLATE NOCASE PRIMARY KEY)");
-    cases_expect_warning(&db, PARAMS("upsert", "link"), "{\"code\":\"abq\"}", "collation:code",
-                         "COLLATE BINARY");
-    cases_expect_warning(&db, PARAMS("upsert", "link"), "{\"code\":\"abq\"}", "tombstones", NULL);
+    cases_expect(&db, PARAMS("upsert", "link", "key_column", "code"), "a {}\na {}\nA {}",
+                 "failed at 2: COLLATE BINARY");
 }
 
 Test(sqlite, a_batch_gives_the_same_tables_as_single_rows)
@@ -254,14 +252,15 @@ Test(sqlite, a_file_that_may_not_be_written_stops_the_run)
     cases_expect(&db, PARAMS("write", "DELETE FROM latest"), "a 1", "refused: must be writable");
 }
 
-Test(sqlite, warns_of_statements_that_are_probably_wrong)
+Test(sqlite, points_out_likely_mistakes)
 {
     cases_check_warnings(&db);
 }
 
 Test(sqlite, names_the_cure_for_a_wrong_table_or_file)
 {
-    cases_expect(&db, PARAMS("upsert", "written"), "ABQ {}", "failed at 0: column number: ");
+    cases_expect(&db, PARAMS("upsert", "written", "key_column", "number"), "ABQ {}",
+                 "failed at 0: column number: ");
     cases_check_position_table(&db);
     struct trial trial = {.usual = db.usual};
     cr_expect_eq(trial_open(&trial, PARAMS("file", "/nonexistent/a.db", "upsert", "t")),
@@ -270,20 +269,20 @@ Test(sqlite, names_the_cure_for_a_wrong_table_or_file)
     trial_close(&trial);
 }
 
-Test(sqlite, enforces_foreign_keys_if_asked_and_warns_if_not_told)
+Test(sqlite, enforces_foreign_keys_if_asked_and_refuses_to_guess)
 {
     static const char write[] = "INSERT INTO child VALUES (:key)";
     close_outlet(open_outlet("SELECT 1"));
-    cr_expect_null(warnings_find(warnings, "s", "foreign_keys"));
     execute("CREATE TABLE child (key TEXT REFERENCES latest ON DELETE CASCADE)");
     execute("INSERT INTO latest VALUES ('ann', 1)");
-    close_outlet(open_outlet(write));
-    cr_expect_not_null(warnings_find(warnings, "s", "foreign_keys"));
+    cases_expect(&db, PARAMS("write", write), "",
+                 "refused: the table child declares a foreign key");
     const char *const *params = PARAMS(
         "write", write, "delete", "DELETE FROM latest WHERE key = :key", "foreign_keys", "true");
     cases_expect(&db, params, "ann 1\nbob 1", "failed at 1: FOREIGN KEY");
     cases_expect(&db, params, "ann 1\nann", "written");
-    cases_expect_rows(&db, write, "bob 1", "SELECT key FROM child", "bob");
+    cases_expect(&db, PARAMS("write", write, "foreign_keys", "false"), "bob 1", "written");
+    cases_expect_answer(&db, "SELECT key FROM child", "bob");
 }
 
 Test(sqlite, writes_nothing_into_a_file_that_was_replaced)

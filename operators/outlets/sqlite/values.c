@@ -23,7 +23,9 @@ enum number_form values_form_of(const char *type)
         return NUMBER_DIGITS;
     }
     bool untyped = *type == 0 || strcasestr(type, "BLOB") != NULL || strcasecmp(type, "ANY") == 0;
-    return untyped ? NUMBER_UNTYPED : NUMBER_REAL;
+    bool is_double = strcasestr(type, "REAL") != NULL || strcasestr(type, "FLOA") != NULL ||
+                     strcasestr(type, "DOUB") != NULL;
+    return untyped ? NUMBER_UNTYPED : is_double ? NUMBER_DOUBLE : NUMBER_REAL;
 }
 
 /* The type of a column: in the table that the statement changes, or for a comparison in any other
@@ -90,17 +92,22 @@ static bool is_kept(leat_bytes number, double real)
            order == 0;
 }
 
-static void warn_of_digits(leat_context *ctx, const char *name, leat_bytes number)
+static bool is_numeric(enum number_form form)
 {
-    char id[128];
-    (void)snprintf(id, sizeof id, "digits:%s", name);
-    leat_warn_once(ctx, id,
-                   "%s: the number %s loses digits as a REAL of SQLite; a TEXT column keeps them",
-                   name, leat_utf8_excerpt(number.data, number.size).text);
+    return form == NUMBER_REAL || form == NUMBER_DOUBLE;
 }
 
-static void bind_number(leat_context *ctx, sqlite3_stmt *statement, int place, const char *name,
-                        leat_bytes digits, enum number_form form)
+static leat_status refuse_digits(leat_context *ctx, const char *name, leat_bytes number)
+{
+    return leat_fail(
+        ctx, LEAT_ERR_RECORD,
+        "%s: the number %s would lose digits as a REAL of SQLite; give it a TEXT column, "
+        "which keeps them, or round it in the job",
+        name, leat_utf8_excerpt(number.data, number.size).text);
+}
+
+static leat_status bind_number(leat_context *ctx, sqlite3_stmt *statement, int place,
+                               const char *name, leat_bytes digits, enum number_form form)
 {
     const char *text = digits.data;
     bool negative = *text == '-';
@@ -111,47 +118,50 @@ static void bind_number(leat_context *ctx, sqlite3_stmt *statement, int place, c
         large = large || __builtin_mul_overflow(whole, 10, &whole) ||
                 __builtin_add_overflow(whole, negative ? '0' - *at : *at - '0', &whole);
     }
+    large = large || (form == NUMBER_DOUBLE && at - text > DBL_DIG);
     if (*at == 0 && !large && form != NUMBER_TEXT) {
         (void)sqlite3_bind_int64(statement, place, whole);
-        return;
+        return LEAT_OK;
     }
-    bool as_text =
-        form == NUMBER_TEXT || form == NUMBER_DIGITS || (*at == 0 && form != NUMBER_REAL);
+    bool as_text = form == NUMBER_TEXT || form == NUMBER_DIGITS || (*at == 0 && !is_numeric(form));
     double real = as_text ? 0 : strtod(text, NULL);
     bool kept = as_text || is_kept(digits, real);
     if (as_text || (!kept && form == NUMBER_UNTYPED)) {
         (void)sqlite3_bind_text(statement, place, text, (int)digits.size, SQLITE_STATIC);
-        return;
-    }
-    if (!kept) {
-        warn_of_digits(ctx, name, digits);
+        return LEAT_OK;
     }
     (void)sqlite3_bind_double(statement, place, real);
+    return kept ? LEAT_OK : refuse_digits(ctx, name, digits);
 }
 
 /* A whole key, value or header that is no text, or holds a NUL, is a BLOB. */
-void values_bind(leat_context *ctx, sqlite3_stmt *statement, int place, const char *name,
-                 const struct query_value *value, enum number_form form)
+leat_status values_bind(leat_context *ctx, sqlite3_stmt *statement, int place, const char *name,
+                        const struct query_value *value, enum number_form form)
 {
     const char *text = value->bytes.data;
     int size = (int)value->bytes.size;
     switch (value->kind) {
     case QUERY_NULL:
         (void)sqlite3_bind_null(statement, place);
-        return;
+        break;
     case QUERY_BOOLEAN:
         (void)sqlite3_bind_int(statement, place, *text == 't');
-        return;
+        break;
     case QUERY_NUMBER:
-        bind_number(ctx, statement, place, name, value->bytes, form);
-        return;
+        return bind_number(ctx, statement, place, name, value->bytes, form);
     case QUERY_BYTES:
     case QUERY_TEXT:
+        /* Beside numbers, SQLite makes a number of such a text too. */
+        if (size > DBL_DIG && is_numeric(form) && leat_json_is_number(value->bytes)) {
+            return bind_number(ctx, statement, place, name,
+                               scratch_copy(ctx, text, value->bytes.size), form);
+        }
         if (value->kind == QUERY_TEXT || query_is_text(value->bytes)) {
             (void)sqlite3_bind_text(statement, place, text, size, SQLITE_STATIC);
         } else {
             (void)sqlite3_bind_blob(statement, place, text, size, SQLITE_STATIC);
         }
-        return;
+        break;
     }
+    return LEAT_OK;
 }

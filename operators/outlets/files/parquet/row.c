@@ -2,13 +2,13 @@
 #include "outlets/files/parquet/row.h"
 
 #include "base/try.h"
+#include "outlets/sql/ignored.h"
 #include "record/json/picks.h"
-#include "record/utf8.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-enum { NAMES_SIZE = 600, ID_SIZE = 32, FIELD_SIGNS = sizeof "\"\":," - 1 };
+enum { ID_SIZE = 32, FIELD_SIGNS = sizeof "\"\":," - 1 };
 
 struct field {
     const struct leat_json_pick *pick;
@@ -22,7 +22,6 @@ struct row_reader {
     struct leat_picks picks;
     struct field *fields; /* by column */
     struct cell *cells;
-    bool warned_of_extra;
 };
 
 struct row_reader *row_reader_create(const struct schema *schema, const struct query *path)
@@ -102,28 +101,19 @@ static bool is_kept(const struct row_reader *reader, leat_bytes name, size_t *in
     return is_in_path(reader->path, name);
 }
 
-static void warn_of_extra_fields(struct row_reader *reader, leat_context *ctx, leat_bytes object)
+static leat_status check_extra_fields(const struct row_reader *reader, leat_context *ctx,
+                                      leat_bytes object)
 {
-    char names[NAMES_SIZE];
-    size_t size = 0;
     size_t index = 0;
     leat_json_field name;
     leat_json_field value;
-    for (size_t at = 0; size < sizeof names && leat_json_next(object, &at, &name, &value);) {
+    for (size_t at = 0; leat_json_next(object, &at, &name, &value);) {
         leat_bytes text = leat_json_bytes(ctx, &name);
         if (!is_kept(reader, text, &index)) {
-            size += (size_t)snprintf(names + size, sizeof names - size, "%s\"%s\"",
-                                     size > 0 ? ", " : "",
-                                     leat_utf8_excerpt(text.data, text.size).text);
+            TRY(ignored_check(ctx, "\"parquet\"", text, &value));
         }
     }
-    if (size > 0) {
-        reader->warned_of_extra = true;
-        leat_warn_once(ctx, "no_column",
-                       "fields without a column are not written, such as %s; add them to "
-                       "\"parquet\", or drop them with \"select\"",
-                       names);
-    }
+    return LEAT_OK;
 }
 
 leat_status row_read(struct row_reader *reader, leat_context *ctx, leat_bytes value,
@@ -154,8 +144,8 @@ leat_status row_read(struct row_reader *reader, leat_context *ctx, leat_bytes va
             TRY(cell_convert(ctx, &reader->schema->columns[i], &pick->value, cell));
         }
     }
-    if (!reader->warned_of_extra && known_size != value.size) {
-        warn_of_extra_fields(reader, ctx, root.text);
+    if (known_size != value.size) {
+        TRY(check_extra_fields(reader, ctx, root.text));
     }
     struct row *made = leat_scratch(ctx, sizeof *made + count * sizeof *made->cells);
     made->count = count;
