@@ -71,10 +71,12 @@ def upserted_top_n(query):
     text = quoted(query.chance.choice(of_types(source.columns, TEXT)).name)
     groups = f"SELECT coalesce('#' || {text}, 'none') AS label, count(*) AS seen FROM {source.name} GROUP BY 1"
     label = query.chance.choice(("label", "label || '!' AS label"))
+    # The view computes `odd` again, so the compiler does not know that this is the partition.
+    key = query.chance.choice([["odd", "place"], ["odd", "label"], *[["label"]] * 2 * (label == "label")])
     return Relation([Column("odd", INT), Column("place", INT), Column("label", TEXT), Column("seen", INT)], True,
                     f"SELECT seen % 2 AS odd, place, {label}, seen FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY seen % 2 "
                     f"ORDER BY seen % 5, label) AS place FROM ({groups}) AS counted) WHERE place <= {query.chance.randint(1, 3)}",
-                    primary_key=query.chance.choice([["odd", "place"], ["odd", "label"], *[["label"]] * 2 * (label == "label")]))
+                    primary_key=key, has_same_key=key == ["odd", "place"], has_key_clause=key == ["odd", "label"])
 
 
 def ranges(query):
