@@ -115,6 +115,7 @@ struct scenario {
     bool closes;           /* its run with until_end closes the windows */
     bool backlog;          /* all of it is there at the start */
     int64_t latest_ms;     /* largest timestamp of all */
+    bool grows;            /* "in" gets its last partition while the instances run. */
     bool table_ends;       /* FRONT_LOOKUP: the last records of "rows" release all rows */
     int64_t latest_row_ms; /* FRONT_LOOKUP: the largest timestamp of a row */
     int64_t ends[3][16];   /* of the sources' partitions, for until_end */

@@ -547,7 +547,7 @@ static void attach_registry(const struct scenario *scenario)
 static void make_topics(const struct scenario *scenario)
 {
     struct sim_cluster *cluster = scenario->world->cluster;
-    sim_topic_make(cluster, "in", scenario->partitions, false);
+    sim_topic_make(cluster, "in", scenario->partitions - scenario->grows, false);
     sim_topic_make(cluster, "out", scenario->partitions, false);
     sim_topic_make(cluster, "dead", 2, false);
     if (scenario->joined) {

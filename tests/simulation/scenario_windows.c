@@ -21,7 +21,9 @@ enum {
     SPAN_MS = 96 * HOUR_MS,
     ROUNDS = 40,
     ROUND_US = 1600000,
-    LAST_RECORDS = 6
+    LAST_RECORDS = 6,
+    GROWTH_US = 8000000, /* The instances have started by then. */
+    NOTICE_US = 20000000 /* Their consumers learn of a new partition so much later. */
 };
 
 void scenario_choose_windows(struct scenario *scenario)
@@ -48,6 +50,12 @@ void scenario_choose_windows(struct scenario *scenario)
         scenario->order_ms = 0;
     }
     scenario->until_end = scenario->until_end || scenario->closes;
+    if (scenario->seed % 125 == 73 && scenario->partitions > 1) {
+        scenario->grows = scenario->backlog = true;
+        scenario->front = FRONT_NONE;
+        scenario->joined = scenario->combines = scenario->closes = scenario->until_end = false;
+        scenario->epilogue = EPILOGUE_NONE;
+    }
     if (scenario->front != FRONT_NONE || scenario->closes) {
         scenario->epilogue = EPILOGUE_NONE;
     }
@@ -146,10 +154,24 @@ static void feed_one(struct scenario *scenario, int32_t topic, int32_t partition
     scenario->fed++;
 }
 
+static void notice_growth(void *cluster, uint64_t number)
+{
+    (void)number;
+    sim_group_rebalance(cluster, "app");
+}
+
 void scenario_feed_windows(void *subject, uint64_t number)
 {
     struct scenario *scenario = subject;
     struct sim *sim = scenario->world->sim;
+    if (scenario->grows && sim_now_us(sim) < GROWTH_US) {
+        sim_at(sim, GROWTH_US, scenario_feed_windows, subject, number);
+        return;
+    }
+    if (scenario->grows) {
+        sim_topic_grow(scenario->world->cluster, "in", scenario->partitions);
+        sim_at(sim, GROWTH_US + NOTICE_US, notice_growth, scenario->world->cluster, 0);
+    }
     for (int32_t i = 0; i < 2 * scenario->partitions; i++) {
         int32_t topic = i / scenario->partitions;
         int32_t partition = i % scenario->partitions;

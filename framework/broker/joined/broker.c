@@ -94,6 +94,14 @@ static enum status joined_topic_get(struct broker *broker, const char *topic,
     return joined_name_error(joined_of(broker), route.cluster, status, error);
 }
 
+static enum status joined_partition_count(struct broker *broker, const char *topic, int32_t *count,
+                                          struct error *error)
+{
+    struct joined_route route = joined_route(joined_of(broker), topic);
+    enum status status = broker_partition_count(route.broker, route.topic, count, error);
+    return joined_name_error(joined_of(broker), route.cluster, status, error);
+}
+
 static enum status joined_log_range(struct broker *broker, const char *topic, int32_t partition,
                                     int64_t *start, int64_t *end, struct error *error)
 {
@@ -307,6 +315,7 @@ static const struct broker_ops joined_ops = {
     .blocking_header = joined_blocking_header,
     .take_over = joined_take_over,
     .topic_get = joined_topic_get,
+    .partition_count = joined_partition_count,
     .log_range = joined_log_range,
     .offset_at = joined_offset_at,
     .identity = joined_identity,

@@ -82,9 +82,18 @@ static bool kafka_log_may_change(struct broker *base, const char *topic)
     return true;
 }
 
+static enum status count_partitions(struct broker *base, const char *name, int32_t *count,
+                                    struct error *error)
+{
+    struct broker_kafka *broker = kafka_of(base);
+    return kafka_partition_count_within(broker, name, kafka_patience(broker, KAFKA_FIGURES_MS, 2),
+                                        count, error);
+}
+
 static const struct broker_ops kafka_ops = {
     .close = kafka_close,
     .topic_get = kafka_topic_get,
+    .partition_count = count_partitions,
     .topic_list = kafka_topic_list,
     .topic_create = kafka_topic_create,
     .topic_delete = kafka_topic_delete,

@@ -19,8 +19,8 @@ struct kafka_request {
 /** The options alone, for a request whose answer goes elsewhere; destroy them. */
 rd_kafka_AdminOptions_t *kafka_request_options(rd_kafka_t *rk, rd_kafka_admin_op_t op,
                                                int64_t timeout_ms);
-/** The caller sends it with `rk`, `options` and `queue`, waits, and finishes it in any case. librdkafka
- * copies the arguments of a request when it is sent. */
+/** The caller sends it with `rk`, `options` and `queue`, waits, and finishes it in any case.
+ *  librdkafka copies the arguments of a request when it is sent. */
 struct kafka_request kafka_request_begin(struct broker_kafka *broker, rd_kafka_admin_op_t op,
                                          int64_t timeout_ms);
 /** The same for a request through another handle than the probe. */

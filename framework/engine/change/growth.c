@@ -21,7 +21,8 @@ struct growth {
     uint32_t *topics;
     const char **names;
     int32_t *counts;
-    bool pending; /* The producer has sent the request. */
+    bool *is_written; /* By index of graph->topics: the transaction has written to this output. */
+    bool pending;     /* The producer has sent the request. */
 };
 
 enum status growth_refuse(const struct graph *graph, const struct graph_topic *topic, int32_t from,
@@ -104,7 +105,8 @@ struct growth *growth_create(struct environment *env)
     *growth = (struct growth){.env = env,
                               .topics = memory_allocate(most * sizeof *growth->topics),
                               .names = (const char **)memory_allocate(most * sizeof *growth->names),
-                              .counts = memory_allocate(most * sizeof *growth->counts)};
+                              .counts = memory_allocate(most * sizeof *growth->counts),
+                              .is_written = memory_allocate(most * sizeof *growth->is_written)};
     return growth;
 }
 
@@ -113,6 +115,7 @@ void growth_destroy(struct growth *growth)
     free(growth->topics);
     free((void *)growth->names);
     free(growth->counts);
+    free(growth->is_written);
     free(growth);
 }
 
@@ -127,14 +130,23 @@ static bool is_in_transaction(const struct assignment *assignment, uint32_t sub_
     return false;
 }
 
+void growth_note_output(struct growth *growth, uint32_t topic)
+{
+    growth->is_written[topic] = true;
+}
+
 void growth_ask(struct growth *growth, const struct assignment *assignment,
                 struct producer *producer)
 {
     const struct graph *graph = growth->env->graph;
     growth->count = 0;
-    for (uint32_t t = 0; t < graph->topic_count && graph->topics[t].role == TOPIC_SOURCE; t++) {
+    for (uint32_t t = 0; t < graph->topic_count; t++) {
         uint32_t sub = graph->topics[t].sub_topology;
-        if (graph->sub_topologies[sub].stateful && is_in_transaction(assignment, sub)) {
+        bool is_written = graph->topics[t].role == TOPIC_SINK && growth->is_written[t];
+        growth->is_written[t] = false;
+        if (is_written ||
+            (graph->topics[t].role == TOPIC_SOURCE && graph->sub_topologies[sub].stateful &&
+             is_in_transaction(assignment, sub))) {
             growth->topics[growth->count] = t;
             growth->names[growth->count++] = graph->topics[t].name;
         }
@@ -163,23 +175,30 @@ static enum status await_counts(struct growth *growth, struct producer *producer
 static enum status get_counts(struct growth *growth, struct error *error)
 {
     for (size_t i = 0; i < growth->count; i++) {
-        struct broker_topic found = {0};
-        enum status status = broker_topic_get(growth->env->broker, growth->names[i], &found, error);
+        enum status status = broker_partition_count(growth->env->broker, growth->names[i],
+                                                    &growth->counts[i], error);
         TRY(status == STATUS_NOT_FOUND ? STATUS_OK : status);
-        growth->counts[i] = found.partition_count;
     }
     return STATUS_OK;
 }
 
-enum status growth_check(struct growth *growth, struct producer *producer, struct error *error)
+enum status growth_check(struct growth *growth, struct producer *producer,
+                         const int32_t *written_counts, struct error *error)
 {
     const struct environment *env = growth->env;
     TRY(growth->pending ? await_counts(growth, producer, error) : get_counts(growth, error));
     for (size_t i = 0; i < growth->count; i++) {
-        int32_t known = env->options.topics[growth->topics[i]].partition_count;
+        const struct graph_topic *topic = &env->graph->topics[growth->topics[i]];
+        int32_t known = topic->role == TOPIC_SINK
+                            ? written_counts[growth->topics[i]]
+                            : env->options.topics[growth->topics[i]].partition_count;
         if (growth->counts[i] > known) {
-            return growth_refuse(env->graph, &env->graph->topics[growth->topics[i]], known,
-                                 growth->counts[i], error);
+            return topic->role == TOPIC_SINK
+                       ? error_set(error, STATUS_REOPEN, ERROR_OTHER,
+                                   "topic %s has grown from %" PRId32 " to %" PRId32
+                                   " partitions, so keys move to other partitions from now on",
+                                   topic->name, known, growth->counts[i])
+                       : growth_refuse(env->graph, topic, known, growth->counts[i], error);
         }
     }
     return STATUS_OK;

@@ -7,6 +7,9 @@
  *
  * A worker thread requests the partition counts when it commits, after it has read the records. If
  * the counts are unchanged then, no producer of those records can have known of more partitions.
+ *
+ * It counts the outputs too. If one has grown, the transaction is repeated with the new count, so
+ * that no writer sends a key back to its former partition.
  */
 #ifndef LEAT_ENGINE_GROWTH_H
 #define LEAT_ENGINE_GROWTH_H
@@ -31,12 +34,17 @@ bool growth_feeds_repartition(const struct graph *graph, uint32_t topic, uint32_
 /** Creates the state that one worker keeps between growth_ask and growth_check. */
 struct growth *growth_create(struct environment *env);
 void growth_destroy(struct growth *growth);
-/** Requests the partition counts of the sources of the transaction's stateful tasks, and does not
- *  wait. Call it before the offsets are sent to the transaction. */
+/** Notes that the transaction writes to the topic with this index. */
+void growth_note_output(struct growth *growth, uint32_t topic);
+/** Requests the partition counts of the transaction's outputs and of the sources of its stateful
+ *  tasks, and does not wait.
+ *  Call it before the offsets are sent to the transaction. */
 void growth_ask(struct growth *growth, const struct assignment *assignment,
                 struct producer *producer);
 /** Waits for the partition counts, and fails if a source has grown. Call it before the transaction
- *  is committed. Returns STATUS_ABORT if no answer comes within the transaction timeout. */
-enum status growth_check(struct growth *growth, struct producer *producer, struct error *error);
+ *  is committed. Returns STATUS_ABORT if no answer comes within the transaction timeout, and
+ *  STATUS_REOPEN if an output has more partitions than `written_counts`, which is by topic. */
+enum status growth_check(struct growth *growth, struct producer *producer,
+                         const int32_t *written_counts, struct error *error);
 
 #endif

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/time/fetch.h"
 
+#include "base/hash.h"
 #include "topology/graph_holds.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-enum { COUNT_US = 30000000 }; /* how often the partitions of a source are counted */
+enum { COUNT_US = 30000000 }; /* how often the partitions of idle sources are counted */
 
 /* ---- What a worker keeps between fetches ---- */
 
@@ -34,6 +35,7 @@ struct fetch_history {
     const struct worker_options *options;
     const struct graph *graph;
     int64_t counted_us;
+    uint32_t counted_hash; /* of the offsets that were fetched before that count */
     bool was_held;
     struct topic_history *topics; /* by index of graph->topics */
     int64_t *quiet_us;            /* by index of graph->nodes, as in struct fetched_node */
@@ -302,6 +304,27 @@ static bool has_backlog(const struct fetch *fetch, uint32_t topic, int32_t parti
     return larger(fetch->offsets[fetch_place(fetch, topic, partition)].offset, 0) < ends->older_end;
 }
 
+/* A time holds for a source only if no producer of its records has known of more partitions. So
+   they are counted after each answer with new times. */
+static enum status count_partitions(struct fetch *fetch, struct error *error)
+{
+    const struct fetch_history *all = fetch->all;
+    for (size_t i = 0; i < fetch->count; i++) {
+        const struct broker_offset *one = &fetch->offsets[i];
+        fetch->hash = hash_crc32c(fetch->hash, &one->offset, sizeof one->offset);
+    }
+    fetch->has_counted =
+        fetch->hash != all->counted_hash || fetch->asked_us - all->counted_us >= COUNT_US;
+    for (uint32_t t = 0; fetch->has_counted && t < all->graph->topic_count; t++) {
+        const struct graph_topic *topic = &all->graph->topics[t];
+        if (fetch->topics[t].asked && topic->role == TOPIC_SOURCE) {
+            TRY(broker_partition_count(all->options->broker, topic->name,
+                                       &fetch->topics[t].found_count, error));
+        }
+    }
+    return STATUS_OK;
+}
+
 enum status fetch_ask(struct fetch *fetch, struct error *error)
 {
     ensure(fetch->count > 0 && fetch->partitions == NULL);
@@ -316,7 +339,8 @@ enum status fetch_ask(struct fetch *fetch, struct error *error)
         partitions[i] =
             (struct broker_partition){fetch->offsets[i].topic, fetch->offsets[i].partition};
     }
-    return broker_log_ends(broker, partitions, fetch->count, fetch->ends, error);
+    TRY(broker_log_ends(broker, partitions, fetch->count, fetch->ends, error));
+    return fetch->all->options->until_end ? STATUS_OK : count_partitions(fetch, error);
 }
 
 void fetch_evaluate(struct fetch *fetch)
@@ -923,26 +947,25 @@ size_t fetch_earliest_source(const struct fetch *fetch, uint32_t node)
     return (size_t)(best - fetch->partitions);
 }
 
-void fetch_count_partitions(const struct fetch *fetch)
+bool fetch_take_growth(const struct fetch *fetch)
 {
     struct fetch_history *all = fetch->all;
-    if (all->options->until_end || all->env->now_us - all->counted_us < COUNT_US) {
-        return;
-    }
+    bool has_grown = false;
     for (uint32_t t = 0; t < all->graph->topic_count; t++) {
         struct topic_history *watch = &all->topics[t];
-        struct broker_topic found;
-        struct error ignored; /* it is asked again */
-        if (fetch->topics[t].asked && all->graph->topics[t].role == TOPIC_SOURCE &&
-            broker_topic_get(all->options->broker, all->graph->topics[t].name, &found, &ignored) ==
-                STATUS_OK &&
-            found.partition_count > watch->partitions) {
-            size_t added = (size_t)(found.partition_count - watch->partitions);
-            watch->silences = memory_resize(watch->silences, (size_t)found.partition_count *
-                                                                 sizeof *watch->silences);
+        int32_t count = fetch->topics[t].found_count;
+        if (count > watch->partitions) {
+            size_t added = (size_t)(count - watch->partitions);
+            watch->silences =
+                memory_resize(watch->silences, (size_t)count * sizeof *watch->silences);
             memset(watch->silences + watch->partitions, 0, added * sizeof *watch->silences);
-            watch->partitions = found.partition_count;
+            watch->partitions = count;
+            has_grown = true;
         }
     }
-    all->counted_us = all->env->now_us;
+    if (fetch->has_counted) {
+        all->counted_us = fetch->asked_us;
+        all->counted_hash = fetch->hash;
+    }
+    return has_grown;
 }

@@ -24,7 +24,8 @@ void fetch_history_destroy(struct fetch_history *all);
 
 struct seen_topic {
     bool asked;
-    size_t first; /* its partition 0 among the offsets */
+    size_t first;        /* its partition 0 among the offsets */
+    int32_t found_count; /* The partitions that a source has now, or 0 if they were not counted. */
 };
 
 struct seen_partition {
@@ -63,6 +64,8 @@ struct fetch {
     int64_t *ends;                     /* as offsets */
     struct seen_partition *partitions; /* as offsets */
     size_t count;
+    uint32_t hash; /* of the offsets */
+    bool has_counted;
     struct seen_topic *topics;  /* by index of graph->topics */
     struct fetched_node *nodes; /* by index of graph->nodes */
     struct known_holds *holds;  /* as nodes */
@@ -126,8 +129,8 @@ struct slowest fetch_slowest(struct fetch *fetch, uint32_t node);
 bool fetch_has_backlog_above(const struct fetch *fetch, uint32_t node);
 /** The place of the source partition above the node that has the smallest time, idle ones last. */
 size_t fetch_earliest_source(const struct fetch *fetch, uint32_t node);
-/** Partitions may be added to a source while it is read. */
-void fetch_count_partitions(const struct fetch *fetch);
+/** Notes the partitions that were added to a source. If there are any, the answer is of no use. */
+bool fetch_take_growth(const struct fetch *fetch);
 /** With this hash, METADATA_AWAITED has the last offset that was taken past the noted end. */
 enum { PAST_END_HASH = 1 };
 /** Whether a source has records past its noted end, and so holds event time in a run with
