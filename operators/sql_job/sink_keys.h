@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The key of a sink: the node of its PRIMARY KEY, and the columns that its table's key must have. */
+/* The key of a sink: the node of its PRIMARY KEY, and the columns that its table's key needs. */
 #ifndef LEAT_SQL_JOB_SINK_KEYS_H
 #define LEAT_SQL_JOB_SINK_KEYS_H
 

@@ -97,7 +97,8 @@ class Sinks(harness.TestCase):
         self.job.create_topics()
         self.job.produce("s", [{"key": "1", "value": {"k": "a", "x": 2, "more": 3}}, {"key": {"id": 1}, "value": None}])
         self.job.run()
-        self.assertEqual([(record["key"], record["value"] and json.loads(record["value"])["more"]) for record in self.job.consume("o")],
+        records = self.job.consume("o")
+        self.assertEqual([(record["key"], record["value"] and json.loads(record["value"])["more"]) for record in records],
                          [('{"x":2,"k":"a"}', 3), ('{"x":2,"k":"a"}', None)])
 
     def test_the_clause_needs_columns_of_a_table(self):

@@ -101,7 +101,8 @@ class Cases:
 
     def test_by_names_the_column_of_a_bare_key(self):
         self.create("id int PRIMARY KEY, n int")
-        self.write_json(operators={"sums": {"use": "aggregate", "from": "s", "by": "id", "params": {"columns": ["count(*) AS n"]}}})
+        sums = {"use": "aggregate", "from": "s", "by": "id", "params": {"columns": ["count(*) AS n"]}}
+        self.write_json(operators={"sums": sums})
         self.feed(("a", {"id": 7}), ("b", {"id": 7}))
         self.assertEqual(self.rows(), ["7|2"])
 
@@ -131,7 +132,8 @@ class Cases:
         self.write_sql(options=", same_key = true, params.tombstones = 'skip'")
         self.feed(person(1, "a", 1), person(2, "b", 2))
         self.write_sql(options=", same_key = true")
-        self.feed(({"id": 1}, None), person(2, "b", 7), person(3, "c", 3), person(3, "c", 4), person(5, "e", 5), ({"id": 5}, None))
+        self.feed(({"id": 1}, None), person(2, "b", 7), person(3, "c", 3), person(3, "c", 4),
+                  person(5, "e", 5), ({"id": 5}, None))
         self.assertEqual(self.rows(), ["2|b|7", "3|c|4"])
 
     def test_the_node_that_a_job_in_json_is_told_works(self):
@@ -211,7 +213,8 @@ class Mysql(ServerCases, harness.TestCase):
     params = {"connection": f"host=127.0.0.1 port={PORT + 1} user=leat dbname=leat", "password": {"env": "MYSQL_PWD"}}
 
     def ask(self, text):
-        return lines_of("mariadb", "--no-defaults", "--skip-ssl", "-NB", "-h127.0.0.1", f"-P{PORT + 1}", "-uleat", "leat", "-e", text)
+        return lines_of("mariadb", "--no-defaults", "--skip-ssl", "-NB", "-h127.0.0.1", f"-P{PORT + 1}", "-uleat", "leat",
+                        "-e", text)
 
 
 if __name__ == "__main__":

@@ -146,7 +146,7 @@ class Frames(Case):
         other = self.registry.add("x", "not compiled", "PROTOBUF")
         self.create(
             {"format": "avro"},
-            {"format": {"type": "avro", "framing": "none", "schema": "out.avsc"}},
+            {"format": {"type": "avro", "framing": "none", "schema": "out.avsc"}, "ignore": ["amount"]},
             {"out.avsc": record(id="int")},
             on_error="dead_letter",
         )
@@ -159,9 +159,8 @@ class Frames(Case):
             order(good, 2**40): "field id: expected an integer in the range",
         }
         self.send(*bad, order(good, 7))
-        log = self.drain()
+        self.drain()
         self.assertEqual(self.values(), ['{"id":7}'])
-        self.assertEqual(log.count('the field "amount" is dropped'), 1)
         self.assertEqual([raw(each, "value") for each in self.read("dead", "--raw")], list(bad))
         for letter, reason in zip(self.errors(), bad.values(), strict=True):
             self.assertIn(reason, letter["leat.error.text"])

@@ -88,7 +88,8 @@ class DatabaseSinks(UpgradeCase):
         self.follow("id int PRIMARY KEY", lambda n: {"id": n, "x": n}, 1, '"ignore"', "ignore", True, (1,), (2,))
 
     def test_key_column_takes_the_bare_key_as_before(self):
-        self.follow("id int PRIMARY KEY, x", lambda n: {"x": n}, 1, '"key_column": "id"', "params.key_column", "id", (1, 1), (2, 2))
+        self.follow("id int PRIMARY KEY, x", lambda n: {"x": n}, 1, '"key_column": "id"', "params.key_column", "id",
+                    (1, 1), (2, 2))
 
     def test_foreign_keys_stay_off_if_told(self):
         self.follow("id int PRIMARY KEY, x REFERENCES t", lambda n: {"id": n, "x": 9}, 2, '"foreign_keys"', "params.foreign_keys",

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Errors of the server: a key is there, a statement takes no arrays, and a column has no default. */
+/* Errors of the server: a key exists, a statement takes no arrays, and a column has no default. */
 enum { DUPLICATE = 1062, NO_ARRAYS = 1295, NO_DEFAULT = 1364 };
 
 struct records {

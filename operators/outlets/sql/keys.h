@@ -8,8 +8,8 @@
  * also after a restart, and the note is restored and rewound with the table.
  *
  * With `same_key`, a job in SQL tells the row that each record replaces. It cannot for rows from
- * before that key was stated, which the sink must search for. Another note says that a partition has
- * no such rows, since the sink has had `same_key` from that partition's first record on.
+ * before that key was stated, which the sink must search for. Another note says that a partition
+ * has no such rows, since the sink has had `same_key` from that partition's first record on.
  */
 #ifndef LEAT_OUTLETS_KEYS_H
 #define LEAT_OUTLETS_KEYS_H
@@ -24,11 +24,11 @@ struct keys_seen {
     bool needs_note;                    /* The running write has stopped at a foreign record. */
 };
 
-/** Calls `write` of a sink plugin, and reads and stores the note with its `position` and `write`. */
+/** Calls `write` of a sink plugin, and keeps the notes with its `position` and `write`. */
 leat_status keys_write(struct keys_seen *seen, const leat_outlet *calls, void *self,
                        leat_context *ctx, leat_batch *batch);
 
-/** Whether the database may take the two values of a column for one, although their bytes differ. */
+/** Whether the database may take the two values of a column for one, though their bytes differ. */
 bool keys_are_alike(leat_bytes one, leat_bytes other);
 /** Whether a number or a time has digits other than 0 behind so many places. With -1 places it is a
  * date, and any time of day counts. */

@@ -38,7 +38,7 @@ static void append(struct leat_words *words, const char *text)
     (void)snprintf(words->text + size, sizeof words->text - size, "%s", text);
 }
 
-/* Writes the pattern for each column of the primary key, with ? as its name, and @ as that in SQL. */
+/* Writes the pattern for each column of the primary key, with ? as its name, and @ as its SQL. */
 static struct leat_words spell_columns(const struct upsert_table *table, const char *pattern,
                                        const char *quote)
 {
