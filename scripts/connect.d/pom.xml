@@ -1,6 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!-- SPDX-License-Identifier: Apache-2.0 -->
-<!-- Resolves the jars of Kafka Connect, MirrorMaker 2 and Debezium for PostgreSQL, nothing else: see scripts/connect. -->
+<!-- Resolves the jars of Kafka Connect, MirrorMaker 2 and Debezium for PostgreSQL and MariaDB, and a converter for Avro: see scripts/connect. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>leat</groupId>
@@ -10,6 +10,7 @@
   <properties>
     <kafka.version>4.3.1</kafka.version>
     <debezium.version>3.7.1.Final</debezium.version>
+    <apicurio.version>2.6.13.Final</apicurio.version>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
   </properties>
   <dependencies>
@@ -37,6 +38,16 @@
       <groupId>io.debezium</groupId>
       <artifactId>debezium-connector-postgres</artifactId>
       <version>${debezium.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>io.debezium</groupId>
+      <artifactId>debezium-connector-mariadb</artifactId>
+      <version>${debezium.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>io.apicurio</groupId>
+      <artifactId>apicurio-registry-utils-converter</artifactId>
+      <version>${apicurio.version}</version>
     </dependency>
   </dependencies>
 </project>

@@ -116,7 +116,7 @@ libraries 2.16.0 0.9.35
 
 each_test crash 'kills, cut cables, full disks or single faults' \
     'cluster$|^nexmark|^crash_local$|_control$|(faults|jobs|standby)_kafka$'
-suite live 'a job between PostgreSQL, Debezium and Kafka, and one that scales, under kills' -L '^live$'
+suite live 'jobs between databases, Debezium and Kafka, and one that scales, under kills' -L '^live$'
 for server in opensearch elasticsearch hbase seaweedfs; do
     rare=yes reads=$no_pages locks=servers part "reach/$server" dev 'sinks without transactions on a real server' tests/crash/reach.py "$server"
     rare=yes reads=$no_pages locks=servers part "reach/$server-kafka" dev 'sinks without transactions, from Kafka' \

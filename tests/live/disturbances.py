@@ -54,14 +54,13 @@ class Disturbances:
         self.connector.kill()
         killed_ms = int(time.time() * 1000)
         time.sleep(OUTAGE_SECONDS)
-        expect(not self.connector.is_streaming(), "the connector has survived its kill")
+        expect(self.database.streams() == 0, "the connector has survived its kill")
         also = meanwhile()
         self.connector.restart()
-        self.job.wait_until(self.connector.is_streaming, "the connector is back")
+        self.job.wait_until(self.database.streams, "the connector is back")
         seconds = round(time.time() - killed_ms / 1000)
         expect(seconds < IDLE_SECONDS, f"this machine is too slow: the outage took {seconds} s, which `idle` does not cover")
-        deletions = self.database.number("SELECT count(*) FROM history WHERE operation = 'DELETE' "
-                                         f"AND ms(pg_xact_commit_timestamp(xmin)) > {killed_ms}")
+        deletions = self.database.number(f"SELECT count(*) FROM changes WHERE operation = 'DELETE' AND from_ms > {killed_ms}")
         expect(deletions > 0, "no price was deleted during the outage")
         return f"the connector was down for {seconds} s and {deletions} deletions, while {also}"
 
@@ -82,8 +81,7 @@ class Disturbances:
         internal = [topic for topic in topics if topic.startswith(f"{application.name}-")]
         for topic in internal:
             application.run_command("topics", "delete", topic)
-        rows = self.database.number(f"WITH lost AS (DELETE FROM sales WHERE window_end > {exported_ms} RETURNING 1) "
-                                    "SELECT count(*) FROM lost")
+        rows = len(self.database.query(f"DELETE FROM sales WHERE window_end > {exported_ms} RETURNING 1").split())
         expect(internal and rows > 0, "no topic or no row was lost")
         application.run_command("import", str(backup), "--rewind", "--execute", seconds=HANG_SECONDS)
         shutil.rmtree(backup)

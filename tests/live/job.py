@@ -5,7 +5,7 @@ import shutil
 import time
 
 from application import Application, build_directory, expect, wait_until
-from servers import ORDERS_TOPIC, PRICES_TOPIC
+from servers import ORDERS_TOPIC, address_of
 
 INSTANCES, PARTITIONS = "ab", 2
 # docs/reference/lookup-tables.md advises these settings for a busy table from Debezium.
@@ -13,13 +13,13 @@ WAIT_SECONDS, IDLE_SECONDS = 5, 120
 HANG_SECONDS = 300
 
 
-def topology(connection):
+def topology(database):
     return {
         "broker": {"kind": "kafka", "session_timeout": "6s"},
         "operator_directories": [str(build_directory() / "operators")],
         "sources": {
             "orders": {"topic": ORDERS_TOPIC, "timestamp": "placed_ms"},
-            "prices": {"topic": PRICES_TOPIC, "timestamp": "changed_ms", "idle": f"{IDLE_SECONDS}s",
+            "prices": {"topic": database.topic("shop", "prices"), "timestamp": "changed_ms", "idle": f"{IDLE_SECONDS}s",
                        "key_format": "connect_json", "format": {"type": "connect_json", "unwrap": "debezium"}}},
         "operators": {
             "priced": {"use": "join_table", "from": {"left": "orders", "right": "prices"},
@@ -32,15 +32,15 @@ def topology(connection):
                           "product", "count(*) AS orders", "count_if(cents = 0) AS unpriced", "sum(cents) AS revenue",
                           "sum(number) AS numbers", "sum(visit_cents) AS visit_revenue"]},
                       "select": ["window_end", "product", "orders", "unpriced", "revenue", "numbers", "visit_revenue"]}},
-        "sinks": {"rows": {"use": "postgresql", "from": "sales",
-                           "params": {"connection": connection, "password": {"env": "PGPASSWORD"}, "upsert": "sales"}}}}
+        "sinks": {"rows": {"use": database.kind, "from": "sales",
+                           "params": {"connection": database.connection, "password": {"env": "PGPASSWORD"}, "upsert": "sales"}}}}
 
 
 class Job:
     def __init__(self, kafka, database):
         self.database = database
-        config = topology(database.connection)
-        config["broker"]["properties"] = {"bootstrap.servers": kafka.spec.removeprefix("kafka:")}
+        config = topology(database)
+        config["broker"]["properties"] = {"bootstrap.servers": address_of(kafka)}
         self.application = Application(config, kafka.spec, "live")
         self.running = {}
         self.plugins = itertools.cycle(("visits.so", "other_visits.so"))
@@ -54,7 +54,8 @@ class Job:
         return name
 
     def create_topics(self):
-        for topic in (ORDERS_TOPIC, PRICES_TOPIC):
+        """The connector for MariaDB writes its statements to the topic that has its name."""
+        for topic in (ORDERS_TOPIC, self.database.topic("shop", "prices"), "shop"):
             self.application.create_topic(topic, PARTITIONS)
 
     def start(self, name):

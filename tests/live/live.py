@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Runs a job between a real PostgreSQL, Debezium and Kafka under kills, and compares its results with PostgreSQL's."""
+"""Runs two jobs between a real database, Debezium and Kafka under kills, and compares their results with the database's."""
 import argparse
 import contextlib
 import os
@@ -17,11 +17,9 @@ from application import Failure, Kafka
 from comparison import compare
 from disturbances import Disturbances
 from job import INSTANCES, Job
-from servers import PASSWORD, Connector, Database
+from servers import CONNECT_PORT_OFFSET, DATABASE_PORT_OFFSET, DATABASES, PASSWORD, Connect
+from stock import TABLES, Stock
 from writer import Writer
-
-# Kafka takes up to six ports, and these follow.
-DATABASE_PORT_OFFSET, CONNECT_PORT_OFFSET = 6, 7
 
 
 def run(options, folder, stack):
@@ -29,18 +27,23 @@ def run(options, folder, stack):
         return stack.enter_context(contextlib.closing(resource))
 
     kafka = owned(Kafka(port=options.port))
-    database = owned(Database(folder, kafka.port + DATABASE_PORT_OFFSET))
-    database.query(pathlib.Path(__file__).with_name("schema.sql").read_text())
-    job = Job(kafka, database)
-    stack.callback(shutil.move, job.application.directory, folder / "job")
-    stack.callback(job.application.close, keep=True)
-    job.create_topics()
+    database = owned(DATABASES[options.database](folder, kafka.port + DATABASE_PORT_OFFSET))
+    for name in ("schema.sql", f"{database.name}.sql"):
+        database.query(pathlib.Path(__file__).with_name(name).read_text())
+    job, stock = Job(kafka, database), Stock(kafka, database)
+    for name, part in {"job": job, "stock": stock}.items():
+        stack.callback(shutil.move, part.application.directory, folder / name)
+        stack.callback(part.application.close, keep=True)
+        part.create_topics()
     writer = owned(Writer(database, kafka, options.seed))
-    connector = owned(Connector(folder, kafka.port + CONNECT_PORT_OFFSET, kafka, database, not options.at_least_once))
+    properties = database.connector("shop", kafka, ["prices", *TABLES])
+    connector = owned(Connect(folder, kafka.port + CONNECT_PORT_OFFSET, kafka, [properties], not options.at_least_once))
     connector.start()
     # A snapshot has no history, so the prices change only after it.
-    job.wait_until(connector.is_streaming, "the connector has taken its snapshot")
+    job.wait_until(database.streams, "the connector has taken its snapshot")
+    stock.write_job()
     writer.start()
+    stock.start()
     for name in INSTANCES:
         job.start(name)
 
@@ -48,15 +51,18 @@ def run(options, folder, stack):
     for disturb in disturbances:
         job.catch_up()
         print(f"{time.time() * 1000:.0f}: {disturb()}", flush=True)
+        stock.restart()
     job.catch_up()
     summary = compare(database, job.catch_up())  # The second wait adds orders that came after the recovery.
     writer.check()
     job.check_logs()
-    return f"{len(disturbances)} disturbances; {summary}"
+    writer.close()
+    return f"{len(disturbances)} disturbances; {summary}; {stock.compare()}"
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--database", choices=DATABASES, default="postgresql", help="is both the source and the sink")
     parser.add_argument("--seed", type=int, default=random.randrange(10**6), help="decides what the writer writes")
     parser.add_argument("--rounds", type=int, default=1, help="how often each disturbance happens")
     parser.add_argument("--port", type=int, help="the first of eight ports for the servers")
@@ -65,7 +71,7 @@ def main():
     os.environ["PGPASSWORD"] = PASSWORD
     signal.signal(signal.SIGTERM, signal.default_int_handler)  # The servers are then stopped too.
     folder = pathlib.Path(tempfile.mkdtemp(prefix="leat-live."))
-    folder.chmod(0o755)  # PostgreSQL may run as another user.
+    folder.chmod(0o755)  # The database may run as another user.
     print(f"seed {options.seed}; a failure leaves the logs and the database in {folder}", flush=True)
     try:
         with contextlib.ExitStack() as stack:
