@@ -3,6 +3,7 @@
 
 #include "record/json/json.h"
 #include "record/json/path.h"
+#include "scratch.h"
 
 #include <stdio.h>
 
@@ -97,6 +98,31 @@ leat_status unchanged_check(leat_context *ctx, const leat_record *record, const 
 {
     const char *why = unchanged_explain(ctx, record, field);
     return why == NULL ? LEAT_OK : leat_fail(ctx, LEAT_ERR_RECORD, "%s", why);
+}
+
+leat_status unchanged_fail(leat_context *ctx, const leat_record *record, const char *what)
+{
+    leat_bytes note = unchanged_note(record);
+    return leat_fail(ctx, LEAT_ERR_RECORD,
+                     "%s would lack the unchanged large values (TOAST) %.*s, which Debezium left "
+                     "out; for whole rows, set REPLICA IDENTITY FULL on the source table",
+                     what, (int)note.size, (const char *)note.data);
+}
+
+leat_status unchanged_check_whole(leat_context *ctx, const leat_record *record, const char *what)
+{
+    leat_json_field note = open_object(unchanged_note(record));
+    leat_json_field name;
+    leat_json_field entry;
+    for (size_t at = 0;
+         note.kind == LEAT_JSON_OBJECT && leat_json_next(note.text, &at, &name, &entry);) {
+        leat_bytes field = leat_json_bytes(ctx, &name);
+        if (unchanged_find(record, scratch_copy(ctx, field.data, field.size).data).kind !=
+            LEAT_JSON_ABSENT) {
+            return unchanged_fail(ctx, record, what);
+        }
+    }
+    return LEAT_OK;
 }
 
 /* ---- Marked rows ---- */

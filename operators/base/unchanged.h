@@ -36,6 +36,10 @@ bool unchanged_was_sent(const leat_record *record, const char *field);
 const char *unchanged_explain(leat_context *ctx, const leat_record *record, const char *field);
 /** The same as LEAT_ERR_RECORD. */
 leat_status unchanged_check(leat_context *ctx, const leat_record *record, const char *field);
+/** Fails a record with a note. `what` is the place that would lack the columns, as "the file". */
+leat_status unchanged_fail(leat_context *ctx, const leat_record *record, const char *what);
+/** Does so if the value lacks any column of its note. */
+leat_status unchanged_check_whole(leat_context *ctx, const leat_record *record, const char *what);
 
 /** The record's value with what it lacks from `old`, a marked row or null. It is marked if it still
  *  lacks a column. It lives in scratch memory, unless it is the value itself. */

@@ -222,9 +222,8 @@ class Outputs(TryCase):
         self.assertEqual(self.rows(*words, "json", given=given), [("=1", {"s": "\x1b[2J\n", "n": 1.5}), ("日本", "plain")])
         self.assertEqual(self.call(*words, "table", given=given).stdout.splitlines(), [
             "out: 2 rows", "key   s               n  value", "=1    \\x1b[2J\\x0a  1.50", "日本                     plain"])
-        done = self.call(*words, "csv", given=given)
-        self.assertEqual(done.stdout, "key,s,n\n'=1,\"\x1b[2J\n\",1.50\n")
-        self.assertIn("out, record 2: the record is left out", done.stderr)
+        self.assertEqual(self.call(*words, "csv", given=given.splitlines()[0]).stdout, "key,s,n\n'=1,\"\x1b[2J\n\",1.50\n")
+        self.assertIn("out, record 2: the value is not a JSON object", self.call(*words, "csv", given=given, code=1).stderr)
 
     def on_terminal(self, *words):
         """What the terminal shows of a command whose input begins after the progress bar."""

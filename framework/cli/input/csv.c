@@ -25,6 +25,8 @@ struct csv {
     bool has_head;
     struct buffer header; /* as it was written */
     bool padded;          /* The header has blanks after its separators, as in "a, b". */
+    bool is_part_padded;  /* So has its latest repetition. */
+    bool is_header_open; /* Nothing confirms the header, so the first record is compared with it. */
     struct csv_survey *survey, own_survey;
     uint64_t surveyed_rows, surveyed_size;
     struct csv_row row; /* the latest */
@@ -88,6 +90,11 @@ static struct bytes cell_text(const struct csv *csv, const struct csv_row *row, 
                : (struct bytes){row->text + cell->begin, cell->size};
 }
 
+static struct bytes value_text(const struct csv *csv, size_t index)
+{
+    return cell_text(csv, &csv->row, index, csv->columns.items[index].trims || csv->is_part_padded);
+}
+
 static void decide_notation(const struct csv *csv, struct column *column)
 {
     const struct column_survey *survey = &csv->survey->columns[column - csv->columns.items];
@@ -126,9 +133,8 @@ static void learn_from_cell(struct csv *csv, struct column *column, struct bytes
 static void doubt_numeral(struct csv *csv, const struct column *column, struct bytes text)
 {
     doubt(csv, csv->row.line,
-          "column %.80s has \"%s\", %s; give --decimal comma for numbers like 1.300,5, --decimal "
-          "point "
-          "for 1,300.5, or --decimal plain to leave commas and groups as they are",
+          "column %.80s has \"%s\", %s; give --decimal comma for numbers like 1.300,5, "
+          "--decimal point for 1,300.5, or --decimal plain to leave commas and groups as they are",
           column->name, leat_utf8_excerpt(text.data, text.size).text,
           column->use == USE_CAST ? "which is declared as TEXT and cast to a number"
                                   : "and its other cells do not tell what that means");
@@ -137,7 +143,7 @@ static void doubt_numeral(struct csv *csv, const struct column *column, struct b
 static void append_value(struct csv *csv, size_t index)
 {
     struct column *column = &csv->columns.items[index];
-    const struct bytes text = cell_text(csv, &csv->row, index, column->trims);
+    const struct bytes text = value_text(csv, index);
     csv->differs_from_untyped |= column->declared != NULL || column->use > USE_IGNORED;
     if (text.size == 0) {
         buffer_append_text(&csv->object, "null");
@@ -200,8 +206,7 @@ static void warn_at_end(const struct csv *csv)
             survey->missing != NULL) {
             warn(csv, survey->missing_line,
                  "column %.80s has numbers, but \"%s\" stays text; if it means a missing value, "
-                 "empty "
-                 "those cells, or write nullif(value.%.80s, '%s') in SQL",
+                 "empty those cells, or write nullif(value.%.80s, '%s') in SQL",
                  column->name, survey->missing, column->name, survey->missing);
         }
         if (column->use == USE_ANY && survey->truth_line != 0 && !survey->has_other_words &&
@@ -221,6 +226,17 @@ static bool has_own_header(const struct csv *csv)
     return csv->options.choices.header == NULL || strcmp(csv->options.choices.header, "yes") == 0;
 }
 
+static bool is_padded(const struct csv_row *row)
+{
+    for (size_t i = 1; i < row->count; i++) {
+        size_t begin = row->cells[i].begin - (row->cells[i].quoted ? 2 : 0);
+        if (csv_cell_trimmed(row, i).size > 0 && row->text[begin] == ' ') {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void doubt_header(struct csv *csv, const struct csv_row *row)
 {
     size_t declared = 0;
@@ -231,16 +247,33 @@ static void doubt_header(struct csv *csv, const struct csv_row *row)
     if (csv->options.choices.header != NULL || declared > 0) {
         return;
     }
+    csv->is_header_open = true;
     if (types->ignores_others) {
         doubt(csv, row->line,
               "\"%s\" names no declared column, such as \"%.80s\"; if this row is data, give "
-              "--header "
-              "no, or the names as in --header a,b,c. If it is the header, declare its names",
+              "--header no, or the names as in --header a,b,c. If it is the header, declare its "
+              "names",
               leat_utf8_excerpt(row->text, row->size).text, types->declared[0].name);
     } else if (csv_looks_like_data(row)) {
         doubt(csv, row->line,
               "\"%s\" looks like data; if the file has no header, give the names as in --header "
               "a,b,c, and else --header yes",
+              leat_utf8_excerpt(row->text, row->size).text);
+    }
+}
+
+static void doubt_first_record(struct csv *csv)
+{
+    const struct csv_row *row = &csv->row;
+    if (csv_has_years_below_years(&csv->columns, row)) {
+        doubt(csv, row->line,
+              "\"%s\" has years as the row above it does; if the file has no header, give the "
+              "names as in --header a,b,c, and else --header yes",
+              leat_utf8_excerpt(row->text, row->size).text);
+    } else if (csv_looks_like_units(&csv->columns, csv->survey, row)) {
+        doubt(csv, row->line,
+              "\"%s\" looks like the units of the header; remove the row, or give --header yes "
+              "if it is data",
               leat_utf8_excerpt(row->text, row->size).text);
     }
 }
@@ -256,10 +289,7 @@ static enum status read_header(struct csv *csv, const struct csv_row *row, struc
         }
         buffer_append(&csv->header, row->text, row->size);
     }
-    for (size_t i = 1; i < row->count; i++) {
-        size_t begin = row->cells[i].begin - (row->cells[i].quoted ? 2 : 0);
-        csv->padded = csv->padded || (csv_cell_trimmed(row, i).size > 0 && row->text[begin] == ' ');
-    }
+    csv->padded = is_padded(row);
     if (csv->layout.rival != 0) {
         warn(csv, row->line, "the separator is taken to be %s; if it is %s, give --separator",
              csv_separator_name(csv->layout.separator).text,
@@ -322,6 +352,12 @@ static bool is_left_out(const struct csv *csv, size_t index)
 static enum status check_cells(const struct csv *csv, struct error *error)
 {
     const struct csv_row *row = &csv->row;
+    if (row->count != csv->columns.count && csv->columns.count == 1 && !has_own_header(csv)) {
+        return line_error(error, row->line,
+                          "the row has %zu cells, but only the column %.80s is named; --header "
+                          "expects yes, no, or all names as in a,b,c",
+                          row->count, csv->columns.items[0].name);
+    }
     if (row->count != csv->columns.count) {
         return line_error(error, row->line,
                           "the row has %zu cell%s, but %s has %zu; the separator is %s "
@@ -343,7 +379,7 @@ static void survey_row(struct csv *csv)
 {
     for (size_t i = 0; !csv->is_skipped && i < csv->columns.count; i++) {
         const struct column *column = &csv->columns.items[i];
-        const struct bytes text = cell_text(csv, &csv->row, i, column->trims);
+        const struct bytes text = value_text(csv, i);
         if (text.size > 0 && column->use != USE_TEXT) {
             column_survey_note(&csv->survey->columns[i], text, numeral_of(text), csv->row.line);
         }
@@ -353,7 +389,7 @@ static void survey_row(struct csv *csv)
 static struct bytes make_object(struct csv *csv)
 {
     csv->object.size = 0;
-    csv->differs_from_untyped = csv->padded;
+    csv->differs_from_untyped = csv->padded || csv->is_part_padded;
     for (size_t i = 0; i < csv->columns.count; i++) {
         if (!is_left_out(csv, i)) {
             buffer_append(&csv->object, csv->object.size == 0 ? "{" : ",", 1);
@@ -386,11 +422,11 @@ struct bytes csv_untyped(struct csv *csv)
 /* ---- Rows that are no records ---- */
 
 /* Files that were joined repeat the header, perhaps after a byte order mark or with other quotes.
-   With one column, the row may as well be a value. */
+   The names of --header count as one. With one column, the row may as well be a value. */
 static bool repeats_header(const struct csv *csv, const struct csv_row *row)
 {
     size_t mark = mark_size(row->text, row->size);
-    if (csv->columns.count == 1 || csv->header.size == 0 || row->count != csv->columns.count) {
+    if (csv->columns.count == 1 || row->count != csv->columns.count) {
         return false;
     }
     if (bytes_equal((struct bytes){row->text + mark, row->size - mark},
@@ -440,6 +476,7 @@ static enum status find_role(struct csv *csv, struct window *window)
 {
     const struct csv_row *row = &csv->row;
     csv->is_skipped = repeats_header(csv, row);
+    csv->is_part_padded = csv->is_skipped ? is_padded(row) : csv->is_part_padded;
     if (csv->is_skipped || csv->options.choices.total == TOTAL_KEEP || csv->columns.count == 1 ||
         !csv_looks_like_total(row)) {
         return STATUS_OK;
@@ -578,6 +615,10 @@ enum status csv_next(struct csv *csv, struct window *window, struct parsed *obje
         return csv->has_doubt && !surveys ? refuse_doubt(csv, error) : status;
     }
     TRY(status);
+    if (csv->is_header_open && !csv->is_skipped) {
+        csv->is_header_open = false;
+        doubt_first_record(csv);
+    }
     *object = (struct parsed){make_object(csv), csv->row.line};
     csv->has_given_row = true;
     return csv->has_doubt && !csv->options.gives_all_rows ? refuse_doubt(csv, error) : STATUS_OK;

@@ -162,10 +162,11 @@ enum status csv_columns_add_given(struct csv_columns *columns, uint64_t line, st
     const struct cell_types *types = &columns->options->types;
     const char *names = columns->options->choices.header;
     if (strcmp(names, "no") != 0) {
+        const char between[] = {strchr(names, ',') != NULL ? ',' : columns->separator, 0};
         for (const char *at = names; at != NULL; at = *at == 0 ? NULL : at + 1) {
             at += strspn(at, " ");
-            csv_columns_add(columns, (struct bytes){at, strcspn(at, ",")});
-            at += strcspn(at, ",");
+            csv_columns_add(columns, (struct bytes){at, strcspn(at, between)});
+            at += strcspn(at, between);
         }
         return STATUS_OK;
     }

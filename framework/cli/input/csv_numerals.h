@@ -27,7 +27,7 @@ enum numeral {
     NUMERALS_OF_GROUPS = NUMERAL_POINT_GROUPS | NUMERAL_COMMA_GROUPS | NUMERAL_OTHER_GROUPS
 };
 
-/** The first three are the values of --decimal, in its order. */
+/** The first three are the values of --decimal. */
 enum notation {
     NOTATION_POINT,
     NOTATION_COMMA,

@@ -27,7 +27,7 @@ static void note_word(struct column_survey *survey, struct bytes text, uint64_t 
 {
     const char *at = text.data;
     survey->has_code |= *at == '0' && ascii_count_digits(at, at + text.size) == text.size;
-    if (survey->has_other_words && survey->missing != NULL) {
+    if (survey->has_other_words && survey->missing != NULL && survey->has_later_text) {
         return;
     }
     const char *mark = missing_mark(text);
@@ -35,6 +35,7 @@ static void note_word(struct column_survey *survey, struct bytes text, uint64_t 
         survey->missing = mark;
         survey->missing_line = line;
     }
+    survey->has_later_text |= mark == NULL && (survey->has_text || survey->numerals != 0);
     survey->has_text |= mark == NULL;
     if (mark == NULL && !survey->has_other_words) {
         survey->has_other_words = !csv_is_word(text, "true") && !csv_is_word(text, "false");

@@ -15,6 +15,7 @@ struct column_survey {
     bool has_exponent;    /* A cell is like 3E8. */
     bool has_text;        /* A cell is neither a numeral nor the mark of a missing number. */
     bool has_other_words; /* Such a cell is neither true nor false. */
+    bool has_later_text;  /* Such a cell follows another, or a numeral. */
     const char *missing;  /* the first mark like NA; NULL = none */
     uint64_t missing_line, truth_line; /* The second is that of the first true or false, or 0. */
 };

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cli/topics/csv_output.h"
 
-#include "base/log.h"
 #include "leat/json.h"
 #include "record/ascii.h"
 #include "record/utf8.h"
@@ -17,7 +16,6 @@ struct csv_output {
     json_t *indexes; /* the column of each name */
     leat_json_field *cells;
     size_t column_count;
-    uint64_t skipped;
     struct buffer scratch;
 };
 
@@ -30,14 +28,9 @@ struct csv_output *csv_output_create(const char *name, enum csv_rows rows)
     return output;
 }
 
-static const char *command_of(const struct csv_output *output)
-{
-    return output->of_node ? "try" : "consume";
-}
-
 static const char *cure_of(const struct csv_output *output)
 {
-    return output->of_node ? "--output json" : "--format value";
+    return output->of_node ? "--output json" : "--format json";
 }
 
 /* Free it. */
@@ -52,10 +45,6 @@ void csv_output_destroy(struct csv_output *output)
 {
     if (output == NULL) {
         return;
-    }
-    if (output->skipped > 1) {
-        log_warn(command_of(output), "%s: %" PRIu64 " records in all were left out of the CSV",
-                 output->name, output->skipped);
     }
     json_decref(output->indexes);
     free(output->cells);
@@ -161,17 +150,21 @@ static bool is_object(leat_bytes value)
            ((const char *)value.data)[strspn(value.data, " \t\r\n")] == '{';
 }
 
-static void skip(struct csv_output *output, int32_t partition, const struct broker_record *record)
+static enum status refuse_value(const struct csv_output *output, int32_t partition,
+                                const struct broker_record *record, struct error *error)
 {
-    if (output->skipped++ > 0) {
-        return;
-    }
-    struct bytes value = record->value.data == NULL ? bytes_of("null") : record->value;
     AUTO_FREE char *place = place_of(output, partition, record->offset);
-    log_warn(command_of(output),
-             "%s: the record is left out, because its value is not a JSON "
-             "object with fields; it begins with \"%s\"; %s prints all values",
-             place, leat_utf8_excerpt(value.data, value.size).text, cure_of(output));
+    if (record->value.data == NULL) {
+        return error_set(error, STATUS_FATAL, ERROR_OTHER,
+                         "%s: the record is a tombstone, and CSV cannot delete a row; %s prints "
+                         "all records",
+                         place, cure_of(output));
+    }
+    return error_set(error, STATUS_FATAL, ERROR_OTHER,
+                     "%s: the value is not a JSON object with fields, so it is no row of CSV; it "
+                     "begins with \"%s\"; %s prints all records",
+                     place, leat_utf8_excerpt(record->value.data, record->value.size).text,
+                     cure_of(output));
 }
 
 enum status csv_output_print(struct csv_output *output, int32_t partition,
@@ -188,8 +181,7 @@ enum status csv_output_print(struct csv_output *output, int32_t partition,
         }
     }
     if (!good) {
-        skip(output, partition, record);
-        return STATUS_OK;
+        return refuse_value(output, partition, record, error);
     }
     memset(output->cells, 0, output->column_count * sizeof *output->cells);
     leat_json_field name;

@@ -22,6 +22,22 @@ static int parse_separator(const struct command_line *line, char *separator)
     return EXIT_DONE;
 }
 
+static int parse_decimal(const struct command_line *line, struct csv_choices *choices)
+{
+    const char *text = command_option(line, "decimal");
+    choices->has_decimal = text != NULL;
+    if (text == NULL || strcmp(text, "plain") == 0) {
+        choices->decimal = NOTATION_PLAIN;
+    } else if (strcmp(text, "point") == 0 || strcmp(text, ".") == 0) {
+        choices->decimal = NOTATION_POINT;
+    } else if (strcmp(text, "comma") == 0 || strcmp(text, ",") == 0) {
+        choices->decimal = NOTATION_COMMA;
+    } else {
+        return command_usage(line, "--decimal expects point, comma or plain, found \"%s\"", text);
+    }
+    return EXIT_DONE;
+}
+
 int input_options_parse(const struct command_line *line, struct input_options *options)
 {
     struct reader_options *reading = &options->shared;
@@ -42,17 +58,16 @@ int input_options_parse(const struct command_line *line, struct input_options *o
         return command_usage(line, "--raw keeps lines as they are, and --format %s rewrites them",
                              command_option(line, "format"));
     }
-    reading->choices = (struct csv_choices){
-        command_option(line, "decimal") != NULL, (enum notation)command_choice(line, "decimal"),
-        command_option(line, "header"),
-        command_option(line, "total") == NULL
-            ? TOTAL_UNKNOWN
-            : (enum csv_total)(TOTAL_SKIP + command_choice(line, "total"))};
+    reading->choices.header = command_option(line, "header");
+    reading->choices.total = command_option(line, "total") == NULL
+                                 ? TOTAL_UNKNOWN
+                                 : (enum csv_total)(TOTAL_SKIP + command_choice(line, "total"));
     const char *names = reading->choices.header;
     if (names != NULL && (*names == 0 || leat_utf8_prefix(names, strlen(names)) != strlen(names))) {
         return command_usage(line, "--header expects yes, no, or names in UTF-8 as in a,b,c");
     }
-    return parse_separator(line, &reading->separator);
+    int code = parse_decimal(line, &reading->choices);
+    return code != EXIT_DONE ? code : parse_separator(line, &reading->separator);
 }
 
 int input_options_parse_files(const struct command_line *line, struct input_options *options)

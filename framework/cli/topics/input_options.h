@@ -20,9 +20,9 @@
         {"separator", "CHARACTER", "of csv, or the word tab (default: found among , ; tab and |)", \
          NULL},                                                                                    \
         {"decimal", "SIGN",                                                                        \
-         "of csv: numbers are like 1,300.5 or like 1.300,5, or only those of JSON count "          \
+         "of csv: point for 1,300.5, comma for 1.300,5, or plain for only the numbers of JSON "    \
          "(default: by the cells of each column)",                                                 \
-         "point,comma,plain"},                                                                     \
+         NULL},                                                                                    \
         {"header", "NAMES",                                                                        \
          "of csv: yes if the first row is the header; else the names, as in a,b,c, or no for the " \
          "declared columns",                                                                       \

@@ -112,17 +112,38 @@ static bool has_same_bytes(struct outlet *outlet, leat_context *ctx, const char 
                                                  network_now_ms() + outlet->timeout_ms / 2);
 }
 
+static leat_status put(struct outlet *outlet, leat_context *ctx, const char *name, leat_bytes bytes,
+                       int64_t deadline_ms, bool *existed)
+{
+    return outlet->folder != NULL
+               ? folder_put(outlet->folder, ctx, name, bytes, existed)
+               : bucket_put(&outlet->bucket, ctx, name, bytes, deadline_ms, existed);
+}
+
+/* The mark of DIRECTORY/NAME is the empty file DIRECTORY/.NAME-shared, which no sweep removes. */
+static const char *mark_of(leat_context *ctx, const char *name)
+{
+    const char *slash = strrchr(name, '/');
+    const char *base = slash == NULL ? name : slash + 1;
+    char *mark = leat_scratch(ctx, strlen(name) + sizeof ".-shared");
+    (void)stpcpy(stpcpy(stpcpy(mempcpy(mark, name, (size_t)(base - name)), "."), base), "-shared");
+    return mark;
+}
+
 /* A file that exists at the first try has the same bytes if a writer that took over was faster.
    Otherwise it is another sink's. The next run repeats the batch, and would take that file for its
-   own, so a folder gets a mark. */
+   own, so it gets a mark. */
 static leat_status check_owner(struct outlet *outlet, leat_context *ctx, const leat_batch *batch,
                                const char *name, leat_bytes bytes)
 {
-    if (batch->repeated ? outlet->folder == NULL || !folder_is_marked(outlet->folder, ctx, name)
+    const char *mark = mark_of(ctx, name);
+    const leat_bytes empty = {"", 0};
+    if (batch->repeated ? !has_same_bytes(outlet, ctx, mark, empty)
                         : has_same_bytes(outlet, ctx, name, bytes)) {
         return LEAT_OK;
     }
-    TRY(outlet->folder == NULL ? LEAT_OK : folder_mark(outlet->folder, ctx, name));
+    /* A failure must not lead to another try, which would pass without the mark. */
+    (void)put(outlet, ctx, mark, empty, network_now_ms() + outlet->timeout_ms / 2, &(bool){false});
     return leat_fail(
         ctx, LEAT_ERR_FATAL,
         "a file of a new batch exists already, and %s; if another sink writes to the same "
@@ -137,10 +158,8 @@ static leat_status write_file(struct outlet *outlet, leat_context *ctx, leat_bat
     leat_bytes bytes = {0};
     bool existed = false;
     leat_status status = content_make(&outlet->content, ctx, file, &bytes);
-    if (status == LEAT_OK && outlet->folder != NULL) {
-        status = folder_put(outlet->folder, ctx, file->name, bytes, &existed);
-    } else if (status == LEAT_OK) {
-        status = bucket_put(&outlet->bucket, ctx, file->name, bytes, deadline_ms, &existed);
+    if (status == LEAT_OK) {
+        status = put(outlet, ctx, file->name, bytes, deadline_ms, &existed);
         batch->retry_after_ms = outlet->bucket.transfer.answer.retry_after_ms;
     }
     if (status == LEAT_OK && !existed) {

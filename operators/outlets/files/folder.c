@@ -197,27 +197,3 @@ bool folder_holds(const char *folder, leat_context *ctx, const char *name, leat_
     (void)fclose(file);
     return size == bytes.size && memcmp(found, bytes.data, size) == 0;
 }
-
-/* The mark is .NAME-shared, which no sweep removes. */
-static const char *mark_of(const char *folder, leat_context *ctx, const char *name)
-{
-    const char *prefix = temporary_prefix(ctx, join(ctx, folder, name));
-    char *mark = leat_scratch(ctx, strlen(prefix) + sizeof "shared");
-    (void)stpcpy(stpcpy(mark, prefix) - 1, "-shared");
-    return mark;
-}
-
-leat_status folder_mark(const char *folder, leat_context *ctx, const char *name)
-{
-    const char *mark = mark_of(folder, ctx, name);
-    int file = open(mark, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0666);
-    if (file < 0 || close(file) != 0) {
-        return fail(ctx, "create a file", mark);
-    }
-    return sync_parents(folder, ctx, mark);
-}
-
-bool folder_is_marked(const char *folder, leat_context *ctx, const char *name)
-{
-    return access(mark_of(folder, ctx, name), F_OK) == 0;
-}

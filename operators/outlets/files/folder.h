@@ -18,8 +18,5 @@ leat_status folder_put(const char *folder, leat_context *ctx, const char *name, 
                        bool *existed);
 /** Whether the file can be read, and has these bytes. */
 bool folder_holds(const char *folder, leat_context *ctx, const char *name, leat_bytes bytes);
-/** Puts an empty hidden file beside the one of this name, to say that two sinks claim it. */
-leat_status folder_mark(const char *folder, leat_context *ctx, const char *name);
-bool folder_is_marked(const char *folder, leat_context *ctx, const char *name);
 
 #endif

@@ -260,20 +260,13 @@ static leat_status find_group(struct division *division, leat_context *ctx,
 static leat_status check_unchanged(const struct schema *schema, leat_context *ctx,
                                    const leat_record *record)
 {
-    bool json_lacks = schema->count == 0;
     for (size_t i = 0; i < schema->count; i++) {
         TRY(unchanged_check(ctx, record, schema->columns[i].name));
-        json_lacks |= unchanged_find(record, schema->columns[i].name).kind == LEAT_JSON_OBJECT;
+        if (unchanged_find(record, schema->columns[i].name).kind == LEAT_JSON_OBJECT) {
+            return unchanged_fail(ctx, record, "the file");
+        }
     }
-    if (json_lacks) {
-        leat_bytes note = unchanged_note(record);
-        return leat_fail(
-            ctx, LEAT_ERR_RECORD,
-            "the file would lack the unchanged large values (TOAST) %.*s, which Debezium left "
-            "out; for whole rows, set REPLICA IDENTITY FULL on the source table",
-            (int)note.size, (const char *)note.data);
-    }
-    return LEAT_OK;
+    return schema->count == 0 ? unchanged_check_whole(ctx, record, "the file") : LEAT_OK;
 }
 
 static leat_status fail_tombstone(const struct layout *layout, leat_context *ctx)

@@ -275,7 +275,7 @@ static void run_table(void)
     }
 }
 
-Test(folder, the_file_of_another_sink_stops_each_try_until_the_path_is_changed)
+static void stops_for_the_file_of_another_sink(void)
 {
     open_sink(PARAMS("path", "a"));
     make_batch(three);
@@ -289,6 +289,11 @@ Test(folder, the_file_of_another_sink_stops_each_try_until_the_path_is_changed)
     open_sink(PARAMS("path", "b"));
     write_batch(STATUS_OK);
     cr_assert_eq(batch.progress, 1);
+}
+
+Test(folder, the_file_of_another_sink_stops_each_try_until_the_path_is_changed)
+{
+    stops_for_the_file_of_another_sink();
 }
 
 Test(folder, a_batch_has_the_names_of_the_release_that_fixed_it)
@@ -377,14 +382,9 @@ Test(s3, takes_a_file_so_large_that_curl_asks_before_it_sends)
     free(value);
 }
 
-Test(s3, the_file_of_another_sink_stops_the_run)
+Test(s3, the_file_of_another_sink_stops_each_try_until_the_path_is_changed)
 {
-    open_sink(NULL);
-    make_batch(three);
-    write_batch(STATUS_OK);
-    make_batch(three + 1);
-    write_batch(STATUS_FATAL);
-    trial_expect_text(&trial, "a file of a new batch exists already");
+    stops_for_the_file_of_another_sink();
 }
 
 Test(s3, stops_the_run_for_a_key_that_it_does_not_know)

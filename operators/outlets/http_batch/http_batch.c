@@ -4,6 +4,7 @@
  * so every repetition has the same id and the same records, and the other side can drop it.
  */
 #include "base/try.h"
+#include "base/unchanged.h"
 #include "http_base/line.h"
 #include "http_base/multi_status.h"
 #include "http_base/verdict.h"
@@ -159,6 +160,15 @@ struct body {
     size_t count, last; /* of the records in it, and the index of the last one */
 };
 
+static leat_status check_value(leat_context *ctx, const leat_record *record)
+{
+    if (record->value.data == NULL) {
+        return tombstones_fail(ctx, "a request holds only values", "");
+    }
+    TRY(line_check(ctx, record->value));
+    return unchanged_check_whole(ctx, record, "the body");
+}
+
 static leat_status make_body(const struct outlet *outlet, leat_context *ctx,
                              const leat_batch *batch, struct body *body)
 {
@@ -175,8 +185,7 @@ static leat_status make_body(const struct outlet *outlet, leat_context *ctx,
         if (value.data == NULL && outlet->skips_tombstones) {
             continue;
         }
-        if ((value.data == NULL ? tombstones_fail(ctx, "a request holds only values", "")
-                                : line_check(ctx, value)) != LEAT_OK) {
+        if (check_value(ctx, &batch->records[i]) != LEAT_OK) {
             TRY(leat_outlet_reject(ctx, i, NULL));
             continue;
         }

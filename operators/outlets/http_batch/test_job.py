@@ -20,7 +20,7 @@ class Service(http.server.BaseHTTPRequestHandler):
         self.send_response(status)
         self.end_headers()
 
-    do_PUT = do_POST
+    do_PUT = do_PATCH = do_POST
 
     def log_message(self, *_):
         pass
@@ -55,6 +55,20 @@ class HttpBatch(unittest.TestCase):
         self.write(params={"tombstones": "skip"})
         self.assertNotIn("level=warn", self.job.run())
         self.assertEqual([request.body for request in self.requests], ["1\n2\n"])
+
+    def test_a_body_never_lacks_a_value_that_debezium_left_out(self):
+        def record(value, operation="u"):
+            return {"key": "k", "value": value,
+                    "headers": [{"name": "leat.unchanged", "value": '{"bio":true}'}, {"name": "leat.op", "value": operation}]}
+
+        self.write()
+        self.job.create_topics()
+        for use, method, sent in ("http_batch", "POST", [2]), ("http", "PUT", [2]), ("http", "PATCH", [1, 2]):
+            self.write(params={"method": method}, use=use, on_error="skip")
+            self.requests.clear()
+            self.job.produce("in", [record({"n": 1}), record({"n": 2, "bio": "set anew"}), record({"n": 3}, "c")])
+            self.assertRegex(self.job.run(), 'body would lack .*"bio".*REPLICA IDENTITY FULL')
+            self.assertEqual([json.loads(request.body)["n"] for request in self.requests], sent, (use, method))
 
     def test_a_batch_is_one_request_under_its_id(self):
         self.write("/v1/events:batch/:batch?token=:batch", {"headers": ["X-Batch: leat-:batch"]}, on_error="skip")

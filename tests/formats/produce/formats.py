@@ -121,6 +121,8 @@ class Csv(Case):
         self.column(";", "7|1.300|1,300", "7|1.300|1300", "--decimal", "point")
         self.column(",", "1.300|12,5", "1300|12.5", "--decimal", "comma")
         self.column(",", "1,300|7", '"1,300"|7', "--decimal", "plain")
+        self.column(";", "7|1.300", "7|1300", "--decimal", ",")
+        self.column(";", "7|1.300", "7|1.300", "--decimal=.")
         self.column(";", "52.130|52.13", "52.130|52.13", "--decimal", "comma")
 
     def test_a_code_makes_its_column_text(self):
@@ -143,6 +145,7 @@ class Csv(Case):
     def test_joined_files_and_blanks_after_separators(self):
         self.reads("t.csv", 'a, b\n1, x\n\ufeffa, b\n"a","b"\n2.5, ü\n', TABLE)
         self.reads("t.csv", 'a, b, c\n1, , " x, y"\n', ['{"a":1,"b":null,"c":" x, y"}'])
+        self.reads("t.csv", "a,b\n1,x\na, b\n2.5, ü\n", TABLE)
         self.reads("t.csv", "a\nb\na\n", ['{"a":"b"}', '{"a":"a"}'])
 
     def test_a_total(self):
@@ -159,8 +162,21 @@ class Csv(Case):
         self.reads("t.csv", "1,\n2,y\n", ['{"a":1,"b":null}', '{"a":2,"b":"y"}'], "--header", "a,b")
         self.reads("t.csv", "1,x\n2,y\n", ['{"1":2,"x":"y"}'], "--header", "yes")
         self.reads("t.csv", "land,2020,2025\nx,1,2\n", ['{"land":"x","2020":1,"2025":2}'])
+        self.reads("t.csv", "land,1990,2020,2025\nx,1950,1,2\n", ['{"land":"x","1990":1950,"2020":1,"2025":2}'])
+        self.refuses("t.csv", "Ann,2019,2021\nBo,2018,2024\n", ["line 2", "years", "--header"])
+        self.reads("t.csv", "a,b\n1,x\n2.5,ü\n", TABLE, "--header", "a,b")
+        self.reads("t.csv", "1;x\n2,5;ü\n", TABLE, "--header", "a;b")
+        self.refuses("t.csv", "1,x\n", ["line 1", "--header expects yes, no, or"], "--header", "none")
         self.refuses("t.csv", "1,x\n", ["line 1", "--header has 3"], "--header", "a,b,c")
         self.refuses("t.csv", "1,x\n", ["declares none"], "--header", "no")
+
+    def test_a_row_of_units(self):
+        for content in "a,b\n,kg\nx,1\n", "a;b\ns;°C\n1;2,5\n2;NA\n":
+            self.refuses("t.csv", content, ["line 2", "units", "--header yes"])
+        self.reads("t.csv", "a,b\n,kg\nx,1\n", ['{"a":null,"b":"kg"}', '{"a":"x","b":1}'], "--header", "yes")
+        self.reads("t.csv", "a,b\nx,low\ny,1\n", ['{"a":"x","b":"low"}', '{"a":"y","b":1}'])
+        self.reads("t.csv", "a,b\n?,?\n1,2\n", ['{"a":"?","b":"?"}', '{"a":1,"b":2}'])
+        self.reads("t.csv", "a,b\n,x\n,1\n,y\n", ['{"a":null,"b":"x"}', '{"a":null,"b":1}', '{"a":null,"b":"y"}'])
 
     def test_marks_and_truth_values_stay_text_with_a_hint(self):
         self.reads("t.csv", "a,b\nNA,NA\n7,EU\nNA,\n", ['{"a":"NA","b":"NA"}', '{"a":7,"b":"EU"}', '{"a":"NA","b":null}'],
@@ -355,7 +371,8 @@ class Inputs(Case):
     def test_wrong_usage(self):
         for words in (["--separator", ";"], ["t.csv", "--separator", ";;"], ["--encoding", "none"], ["--key", ""],
                       ["--encoding", "latin1//IGNORE"], ["--raw", "--encoding", "latin1"], ["--raw", "--format", "csv"],
-                      ["--decimal", "comma"], ["t.csv", "--header", ""], ["t.csv", "--total", "drop"], ["--finished"]):
+                      ["--decimal", "comma"], ["t.csv", "--decimal", ";"], ["t.csv", "--header", ""],
+                      ["t.csv", "--total", "drop"], ["--finished"]):
             self.assertEqual(self.broker.load(*words).returncode, 2, words)
 
 
@@ -373,12 +390,16 @@ class CsvOutput(Case):
         done = self.broker.call("consume", "in", "--until-end", "--format", "csv", given=b"", code=1)
         self.assertIn('offset 1: the field "b" has no column', done.stderr)
 
-    def test_what_is_left_out_is_warned_of(self):
-        self.broker.load(stdin='text\n{"a":null}\n{"a":1,"b":null}\n{}\n[1]\n')
+    def test_a_null_needs_no_column(self):
+        self.broker.load(stdin='{"a":null}\n{"a":1,"b":null}\n{}\n')
         done = self.broker.dump("--format", "csv")
-        self.assertEqual(done.stdout, b'a\n""\n1\n""\n')
-        self.assertRegex(done.stderr,
-                         r"^.*offset 0: the record is left out.*\n.*2 records in all.*\n$")
+        self.assertEqual((done.stdout, done.stderr), (b'a\n""\n1\n""\n', ""))
+
+    def test_a_record_that_is_no_row_stops_the_output(self):
+        self.broker.load("--json", stdin='{"value":"{}"}\n{"value":"[1]"}\n{"value":null}\n')
+        for offset, cause in enumerate(("the value is not", "the value is not", "the record is a tombstone")):
+            done = self.broker.call("consume", "in", "--until-end", "--from", str(offset), "--format", "csv", given=b"", code=1)
+            self.assertRegex(done.stderr, f"offset {offset}: {cause}.*--format json")
 
 
 if __name__ == "__main__":
