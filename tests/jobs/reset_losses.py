@@ -407,6 +407,16 @@ class ContinueFrom(Case):
         self.assertIn("count twice in the state downstream", warning)
         self.assertEqual(self.totals(), [21])
 
+    def test_moved_offsets_stop_a_job_without_any_state(self):
+        self.create(None, partitions=2)
+        self.send("sales", ("a", 1), partition=0)
+        self.job.run()
+        self.send("sales", ("b", 2), ("c", 3), partition=1)
+        self.tool("commit", self.topic("sales"), 1, 1, self.name)
+        self.assertRegex(self.job.run(code=1), "another consumer.*--continue-from offsets.*reset FILE --to")
+        self.job.run("--continue-from", "offsets")
+        self.assertEqual(self.results(), [("a", 1), ("c", 3)])
+
     def test_a_copy_is_not_rolled_back_to_and_the_option_says_so(self):
         self.begin(SUM, workers=2)
         self.restore_copy()

@@ -65,9 +65,8 @@ def after_moved_offsets(layout, option, moved):
     sub = layout.reads[moved]
     again = {name: [moved] for name, node in layout.nodes.items() if moved in node["from"]}
     if not sub["stateful"]:
-        asks = layout.feeds_state(sub)
-        return Outcome(refused=asks and option != "offsets", has_effect=asks, repeats=again,
-                       says="count twice in the state downstream" if asks else "")
+        return Outcome(refused=option != "offsets", has_effect=True, repeats=again,
+                       says="count twice in the state downstream" if layout.feeds_state(sub) else "")
     if option == "state":
         return Outcome(has_effect=True, ranges={(moved, "skipped", "last")})
     if option == "offsets":

@@ -86,8 +86,8 @@ void reconciler_cancel(struct reconciler *reconciler)
 
 /* ---- Offsets that Leat has not committed ---- */
 
-/* A task without state has no self-check. Yet moved offsets would make a state further down count
-   records twice, or not at all. */
+/* A task without state has no self-check. Yet with moved offsets its results would come twice, or
+   not at all. Only a job that has never run takes over the offsets of another consumer. */
 enum status reconciler_check_offsets(struct reconciler *reconciler, bool started,
                                      struct error *error)
 {
@@ -104,26 +104,27 @@ enum status reconciler_check_offsets(struct reconciler *reconciler, bool started
     if (foreign == NULL || (task->stateful && begun)) {
         return STATUS_OK;
     }
-    bool needs_consent = begun && graph_feeds_state(env->graph, task->sub_index);
-    if (needs_consent && continue_from(reconciler, started) != CONTINUE_OFFSETS) {
+    if (begun && continue_from(reconciler, started) != CONTINUE_OFFSETS) {
         return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
                          "task %s: offset %" PRId64 " of topic %s partition %" PRId32
-                         " was not committed by Leat (by a tool?), and there is state downstream "
-                         "of this task: records would count twice there, or not at all. Nothing "
-                         "was processed. To accept these offsets: run --continue-from offsets",
+                         " was not committed by Leat, but by a tool or by another consumer in its "
+                         "group, so records would be skipped or processed twice. Nothing was "
+                         "processed. To accept these offsets: run --continue-from offsets. To read "
+                         "from an earlier time: topology reset FILE --to TIME",
                          task->name, foreign->committed, foreign->topic, foreign->partition);
     }
-    if (needs_consent) {
+    if (begun) {
         continuation_note_use(env->options.continuation);
         assigned->override.waits = true;
     }
-    log_write(needs_consent ? LOG_WARN : LOG_INFO, "recovery",
+    log_write(begun ? LOG_WARN : LOG_INFO, "recovery",
               "going on from offset=%" PRId64 " of topic=%s partition=%" PRId32
               ", which Leat did not commit%s task=%s",
               foreign->committed, foreign->topic, foreign->partition,
-              needs_consent ? ": records that are read again count twice in the state downstream, "
-                              "and skipped ones are missing there"
-                            : "",
+              begun && graph_feeds_state(env->graph, task->sub_index)
+                  ? ": records that are read again count twice in the state downstream, "
+                    "and skipped ones are missing there"
+                  : "",
               task->name);
     return STATUS_OK;
 }
