@@ -192,6 +192,42 @@ enum status csv_columns_bind(struct csv_columns *columns, uint64_t line, struct 
     return STATUS_OK;
 }
 
+bool csv_has_years_below_years(const struct csv_columns *columns, const struct csv_row *row)
+{
+    bool found = false;
+    for (size_t i = 0; i < columns->count; i++) {
+        if (csv_is_year(bytes_of(columns->items[i].written))) {
+            if (!csv_is_year(csv_cell_trimmed(row, i))) {
+                return false;
+            }
+            found = true;
+        }
+    }
+    return found;
+}
+
+/* The same text twice is more likely the mark of a missing value. */
+bool csv_looks_like_units(const struct csv_columns *columns, const struct csv_survey *whole,
+                          const struct csv_row *row)
+{
+    struct bytes first = {0};
+    size_t filled = 0, like_first = 0;
+    for (size_t i = 0; i < columns->count; i++) {
+        const struct column_survey *survey = &whole->columns[i];
+        const struct bytes cell = csv_cell_trimmed(row, i);
+        if (cell.size == 0) {
+            continue;
+        }
+        if (columns->items[i].use != USE_ANY || !survey->has_text || survey->has_later_text ||
+            survey->has_code || survey->numerals == 0) {
+            return false;
+        }
+        first = filled++ == 0 ? cell : first;
+        like_first += bytes_equal(cell, first);
+    }
+    return columns->count > 1 && (filled == 1 || like_first < filled);
+}
+
 void csv_columns_finish(struct csv_columns *columns)
 {
     for (size_t i = 0; i < columns->count; i++) {

@@ -4,7 +4,7 @@
 #define LEAT_CLI_INPUT_CSV_COLUMNS_H
 
 #include "cli/input/csv_options.h"
-#include "codec/window.h"
+#include "codec/csv_rows.h"
 
 struct column {
     char *name;                           /* as a JSON string, with its quotes */
@@ -33,6 +33,11 @@ void csv_columns_add(struct csv_columns *columns, struct bytes name);
 enum status csv_columns_add_given(struct csv_columns *columns, uint64_t line, struct error *error);
 /** Follows the last name. It checks the names, and finds the declaration and the use of each. */
 enum status csv_columns_bind(struct csv_columns *columns, uint64_t line, struct error *error);
+/** Whether some names are years, and the row has a year below each, so that they may be data. */
+bool csv_has_years_below_years(const struct csv_columns *columns, const struct csv_row *row);
+/** Whether each filled cell of the first record is the only text in a column of numbers. */
+bool csv_looks_like_units(const struct csv_columns *columns, const struct csv_survey *whole,
+                          const struct csv_row *row);
 void csv_columns_finish(struct csv_columns *columns);
 
 #endif

@@ -36,7 +36,7 @@ static int year_of(struct bytes text)
     return year >= FIRST_YEAR && year <= LAST_YEAR ? year : 0;
 }
 
-static bool is_year(struct bytes text)
+bool csv_is_year(struct bytes text)
 {
     return year_of(text) != 0;
 }
@@ -58,49 +58,13 @@ bool csv_looks_like_data(const struct csv_row *row)
     for (size_t i = 0; i < row->count; i++) {
         const struct bytes name = csv_cell_trimmed(row, i);
         const char *at = name.data;
-        if (name.size > 0 && !(years_are_names && i > 0 && is_year(name)) &&
+        if (name.size > 0 && !(years_are_names && i > 0 && csv_is_year(name)) &&
             (numeral_of(name) != NUMERAL_NONE || begins_with_date(name) ||
              ascii_count_digits(at, at + name.size) == name.size)) {
             return true;
         }
     }
     return false;
-}
-
-bool csv_has_years_below_years(const struct csv_columns *columns, const struct csv_row *row)
-{
-    bool found = false;
-    for (size_t i = 0; i < columns->count; i++) {
-        if (is_year(bytes_of(columns->items[i].written))) {
-            if (!is_year(csv_cell_trimmed(row, i))) {
-                return false;
-            }
-            found = true;
-        }
-    }
-    return found;
-}
-
-/* The same text twice is more likely the mark of a missing value. */
-bool csv_looks_like_units(const struct csv_columns *columns, const struct csv_survey *whole,
-                          const struct csv_row *row)
-{
-    struct bytes first = {0};
-    size_t filled = 0, like_first = 0;
-    for (size_t i = 0; i < columns->count; i++) {
-        const struct column_survey *survey = &whole->columns[i];
-        const struct bytes cell = csv_cell_trimmed(row, i);
-        if (cell.size == 0) {
-            continue;
-        }
-        if (columns->items[i].use != USE_ANY || !survey->has_text || survey->has_later_text ||
-            survey->has_code || survey->numerals == 0) {
-            return false;
-        }
-        first = filled++ == 0 ? cell : first;
-        like_first += bytes_equal(cell, first);
-    }
-    return columns->count > 1 && (filled == 1 || like_first < filled);
 }
 
 bool csv_looks_like_total(const struct csv_row *row)
