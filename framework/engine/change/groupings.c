@@ -170,9 +170,16 @@ static bool has_read_a_source(const struct graph *graph, uint32_t node,
     return false;
 }
 
-/* Sets `*differs` if the last file that ran had another grouping for the node. This covers a node
-   whose former sources are no longer in the file. The offsets of earlier shapes do not count, since
-   a reset may have followed them. */
+static bool names_node(const char *metadata, const struct graph_node *node)
+{
+    return metadata_find(metadata, METADATA_GROUPING, node->name_hash, -1) >= 0 ||
+           metadata_find(metadata, METADATA_REMOVED, node->name_hash, -1) >= 0 ||
+           metadata_find(metadata, METADATA_STATE, node->name_hash, -1) >= 0;
+}
+
+/* Sets `*differs` if the last file that knew the node had another grouping for it. This covers a
+   node whose former sources are no longer in the file. The offsets of earlier shapes do not count,
+   since a reset may have followed them. */
 static enum status compare_with_last_file(const struct graph *graph, const struct graph_node *node,
                                           struct broker *broker, bool *differs, struct error *error)
 {
@@ -187,7 +194,7 @@ static enum status compare_with_last_file(const struct graph *graph, const struc
         const char *text = offsets[i].metadata;
         struct offset_metadata metadata;
         metadata_read(&metadata, text, application);
-        if (shape_is_later(metadata.shape, latest)) {
+        if ((metadata.reset || names_node(text, node)) && shape_is_later(metadata.shape, latest)) {
             latest = metadata.shape;
             *differs = false;
         }
