@@ -18,8 +18,8 @@ add_executable(topology
     check/check.c check/strict.c check/compile.c check/describe.c check/operators.c check/schema.c check/schema_plugins.c
     declare/declare.c declare/decoder.c declare/disorder.c declare/keys.c declare/samples.c declare/scalars.c declare/shape.c
         declare/source.c declare/spellings.c declare/stated.c declare/statement.c declare/types.c declare/verify.c
-    resume/child.c resume/file_position.c resume/from_command.c resume/from_files.c resume/loader.c resume/resume.c
-        resume/rotated_name.c resume/succession.c
+    resume/child.c resume/decimal_signs.c resume/file_position.c resume/from_command.c resume/from_files.c resume/loader.c
+        resume/resume.c resume/rotated_name.c resume/succession.c
     run/outlets.c run/run.c
     spool/external_sort.c spool/spool.c spool/spooled_record.c
     stores/state.c stores/state_save.c stores/state_tasks.c

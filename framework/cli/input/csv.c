@@ -102,6 +102,7 @@ static void decide_notation(const struct csv *csv, struct column *column)
                                             csv->layout.separator);
     column->numbers =
         notation_numerals(column->notation == NOTATION_UNKNOWN ? NOTATION_PLAIN : column->notation);
+    column->has_ambiguous = (survey->numerals & NUMERALS_AMBIGUOUS) != 0;
     /* Among other text, 192.168.100.200 is an address and 555 123 456 a telephone number. */
     if (survey->has_text && column->use < USE_TYPED) {
         column->numbers &= ~(unsigned)NUMERALS_OF_GROUPS;
@@ -308,6 +309,11 @@ static enum status read_header(struct csv *csv, const struct csv_row *row, struc
     }
     doubt_header(csv, row);
     return STATUS_OK;
+}
+
+const struct csv_columns *csv_columns_of(const struct csv *csv)
+{
+    return &csv->columns;
 }
 
 const char *csv_declared_name(const struct csv *csv, const char *name)

@@ -7,6 +7,7 @@
 #include "codec/window.h"
 
 struct csv;
+struct csv_columns;
 
 struct csv *csv_create(const struct csv_options *options);
 void csv_destroy(struct csv *csv);
@@ -19,6 +20,8 @@ struct bytes csv_untyped(struct csv *csv);
 bool csv_is_skipped(const struct csv *csv);
 /** With `gives_all_rows`: why the last row would be refused, or NULL. */
 const struct error *csv_doubt(const struct csv *csv);
+/** Returns the columns, of which there are none before the header. */
+const struct csv_columns *csv_columns_of(const struct csv *csv);
 /** Returns the declared name of the column that the header calls `name`, or NULL. */
 const char *csv_declared_name(const struct csv *csv, const char *name);
 

@@ -16,8 +16,9 @@ struct column {
     enum column_use use;
     bool trims; /* It is declared, and no text, so its cells lose their blanks. */
     bool has_booleans;
-    enum notation notation; /* csv.c sets this and the next from the survey. */
+    enum notation notation; /* csv.c sets this and the next two from the survey. */
     unsigned numbers;       /* the numerals that become numbers */
+    bool has_ambiguous;     /* A cell is like 1,300 or 1.300, which only the notation explains. */
 };
 
 /** The caller sets the first two members, and leaves the rest zero. */

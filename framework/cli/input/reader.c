@@ -97,6 +97,11 @@ const struct error *reader_doubt(const struct reader *reader)
     return reader->csv == NULL ? NULL : csv_doubt(reader->csv);
 }
 
+const struct csv_columns *reader_columns(const struct reader *reader)
+{
+    return reader->csv == NULL ? NULL : csv_columns_of(reader->csv);
+}
+
 /* ---- --key ---- */
 
 /* The text of a string, or the JSON text of another value. It is followed by a NUL. */

@@ -41,6 +41,8 @@ struct record_input reader_untyped(struct reader *reader, const struct record_in
 /** These two are as csv_is_skipped and csv_doubt, for any format. */
 bool reader_is_skipped(const struct reader *reader);
 const struct error *reader_doubt(const struct reader *reader);
+/** Returns the columns of CSV, and NULL for another format. */
+const struct csv_columns *reader_columns(const struct reader *reader);
 /** The text that the last reader_next took, even if it was no valid record; else null. */
 struct bytes reader_text(const struct reader *reader);
 /** Whether that text is a last line without a newline, which may have been cut off. */

@@ -67,14 +67,20 @@ struct position position_of(const char *key, const json_t *value)
     const char *ending = json_string_value(json_object_get(value, "ending"));
     struct prefix prefix = {(uint64_t)json_integer_value(json_object_get(value, "records")),
                             (uint32_t)json_integer_value(json_object_get(value, "checksum"))};
-    return (struct position){prefix, key, identity == NULL ? "" : identity, ending};
+    return (struct position){prefix,
+                             key,
+                             identity == NULL ? "" : identity,
+                             ending,
+                             json_string_value(json_object_get(value, "signs")),
+                             json_string_value(json_object_get(value, "decimal"))};
 }
 
 json_t *position_json(const struct position *position)
 {
-    return json_pack("{sIsIssss*}", "records", (json_int_t)position->prefix.count, "checksum",
+    return json_pack("{sIsIssss*ss*ss*}", "records", (json_int_t)position->prefix.count, "checksum",
                      (json_int_t)position->prefix.checksum, "identity", position->identity,
-                     "ending", position->ending);
+                     "ending", position->ending, "signs", position->signs, "decimal",
+                     position->decimal);
 }
 
 bool identity_read(const char *path, char identity[IDENTITY_SIZE])

@@ -24,6 +24,7 @@ struct position {
     const char *key;      /* This is the topic, a space and the path. */
     const char *identity; /* It is "" if the file system has no birth times. */
     const char *ending; /* It stands for the format, is "" for lines, and NULL if none is stored. */
+    const char *signs, *decimal; /* See decimal_signs.h. Each may be NULL. */
 };
 
 void prefix_extend(struct prefix *prefix, const struct record_input *record);

@@ -23,9 +23,13 @@ struct files {
     struct succession succession;
 };
 
-static void mark(const struct files *files, const struct file *file, struct prefix prefix)
+static void mark(const struct files *files, struct file *file, struct prefix prefix)
 {
-    const struct position position = {prefix, file->key, file->identity, file->ending};
+    struct position position = {prefix,       file->key,         file->identity,
+                                file->ending, file->start.signs, file->start.decimal};
+    if (prefix.count > file->start.prefix.count) {
+        decimal_signs_lend(&file->signs, &position);
+    }
     loader_mark(files->loader, file->key, position_json(&position));
 }
 
@@ -80,7 +84,7 @@ static enum status check_record(const struct files *files, struct file *file,
     return STATUS_OK;
 }
 
-static enum status write_record(const struct files *files, const struct file *file,
+static enum status write_record(const struct files *files, struct file *file,
                                 const struct reader *reader, const struct record_input *record,
                                 uint64_t line, struct error *error)
 {
@@ -153,6 +157,9 @@ static enum status read_file(const struct files *files, struct file *file, enum 
     enum status status = produce_input_begin(file->passes, pass, cells, &reader, error) == STATUS_OK
                              ? read_records(files, file, pass, reader, error)
                              : error_prefix(error, "%s", file->options.name);
+    if (status == STATUS_OK && pass == PASS_CHECK) {
+        decimal_signs_read(&file->signs, reader_columns(reader));
+    }
     produce_input_end(file->passes);
     return status;
 }
@@ -219,8 +226,10 @@ static enum status check_files(const struct files *files, struct error *error)
     }
     TRY(succession_decide(succession, untouched ? "; nothing was written" : "", error));
     for (size_t i = 0; i < succession->file_count; i++) {
-        const struct file *file = &succession->files[i];
-        if (file->doubted > file->start.prefix.count) {
+        struct file *file = &succession->files[i];
+        if (file->doubted > file->start.prefix.count ||
+            (file->read.count > file->start.prefix.count &&
+             decimal_signs_continue(&file->signs, &file->start, &file->doubt) != STATUS_OK)) {
             return error_set(error, STATUS_BAD_RECORD, ERROR_OTHER, "%s: %s%s", file->options.name,
                              file->doubt.text, untouched ? " (nothing was written)" : "");
         }
@@ -232,7 +241,7 @@ static enum status check_files(const struct files *files, struct error *error)
  * zero. All go into the first commit, because one may replace the position of another. */
 static void mark_moves(const struct files *files)
 {
-    const struct file *first = files->succession.files;
+    struct file *first = files->succession.files;
     const struct file *end = first + files->succession.file_count;
     for (const struct file *file = first; file < end; file++) {
         if (!file->has_moved) {
@@ -246,7 +255,7 @@ static void mark_moves(const struct files *files)
             loader_mark(files->loader, file->start.key, position_json(&none));
         }
     }
-    for (const struct file *file = first; file < end; file++) {
+    for (struct file *file = first; file < end; file++) {
         bool differs =
             prefix_compare(&file->start, &file->stored) != 0 ||
             (file->stored.prefix.count > 0 && strcmp(file->identity, file->stored.identity) != 0);
@@ -297,6 +306,7 @@ enum status from_files(struct loader *loader, const struct reader_options *input
     succession_finish(&files.succession);
     for (size_t i = 0; i < count; i++) {
         produce_input_destroy(items[i].passes);
+        decimal_signs_finish(&items[i].signs);
         free(items[i].key);
     }
     free(items);

@@ -3,7 +3,7 @@
 #ifndef LEAT_CLI_RESUME_SUCCESSION_H
 #define LEAT_CLI_RESUME_SUCCESSION_H
 
-#include "cli/resume/file_position.h"
+#include "cli/resume/decimal_signs.h"
 
 /** from_files.c reads the file, and succession.c sets the fields from `start` on. */
 struct file {
@@ -17,6 +17,7 @@ struct file {
     uint32_t first_checksum; /* of the first record */
     uint64_t doubted;        /* the number of the last record that needs an option; 0 = none */
     struct error doubt;      /* It counts only if that record is not written yet. */
+    struct decimal_signs signs;
 
     struct position start;       /* what the file continues; its count is 0 for a new file */
     bool has_moved;              /* `start` belongs to another path, which is to lose it. */

@@ -74,6 +74,38 @@ class Files(Case):
         self.load("a.csv", "--total", "skip", "--decimal", "comma")
         self.assertEqual(self.values(), '{"k":10,"n":1300}{"k":"07","n":5}{"k":"11","n":2000}')
 
+    def test_later_rows_cannot_change_the_decimal_sign_of_written_ones(self):
+        text = "k;n\na;1,300\n"
+        self.load(self.job.write_file("a.csv", text))
+        text += "b;1,300.5\nc;1,300\n"
+        self.job.write_file("a.csv", text)
+        for options in ([], ["--decimal", "comma"]):
+            self.assertRegex(self.load("a.csv", *options, code=1), 'column "n".*--decimal point.*nothing was written')
+        self.load("a.csv", "--decimal", "point")
+        self.load(self.job.write_file("a.csv", text + "d;2,500\n"))
+        self.assertEqual([json.loads(record["value"])["n"] for record in self.job.consume("in")], [1.3, 1300.5, 1300, 2500])
+
+    def test_an_unchanged_option_does_not_allow_another_decimal_sign(self):
+        text = "k;n\na;1.300\nb;12.5\n"
+        self.load(self.job.write_file("a.csv", text), "--decimal", "comma")
+        self.job.write_file("a.csv", text + "c;12,5\nd;1.300\n")
+        self.assertIn("give --decimal point", self.load("a.csv", "--decimal", "comma", code=1))
+        self.load("a.csv", "--decimal", "point")
+        self.assertEqual([json.loads(record["value"])["n"] for record in self.job.consume("in")], [1.3, 12.5, "12,5", 1.3])
+
+    def test_the_decimal_sign_outlasts_its_option_and_a_new_name(self):
+        text = "k;n\na;1.300\n"
+        self.load(self.job.write_file("a.csv", text), "--decimal", "comma")
+        self.job.write_file("a.csv", text + "b;12.5\nc;1.300\n")
+        for options in ([], ["--decimal", "comma"]):
+            self.assertIn("--decimal point", self.load("a.csv", *options, code=1))
+        text += "b;7\n"
+        self.load(self.job.write_file("a.csv", text))
+        self.rename("a.csv", "a.1.csv")
+        self.load("a.1.csv")
+        self.assertIn("--decimal point", self.load(self.job.write_file("a.1.csv", text + "c;12.5\nd;1.300\n"), code=1))
+        self.assertEqual(self.values(), '{"k":"a","n":1300}{"k":"b","n":7}')
+
     def test_a_rotated_file_goes_on(self):
         self.load(self.job.write_file("log", "a\n"))
         self.job.write_file("log", "a\nb\n")
