@@ -169,13 +169,18 @@ static bool is_named_by_source(const struct config *config, const char *name)
     return false;
 }
 
-const char *patterns_refuse_topic(const struct config *config, const struct config_sink *sink,
-                                  const char *name)
+bool patterns_is_topic_name(const char *name)
 {
     static const char legal[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
     size_t size = strspn(name, legal);
-    if (size == 0 || size > CONFIG_TOPIC_SIZE || name[size] != 0 || strcmp(name, ".") == 0 ||
-        strcmp(name, "..") == 0) {
+    return size > 0 && size <= CONFIG_TOPIC_SIZE && name[size] == 0 && strcmp(name, ".") != 0 &&
+           strcmp(name, "..") != 0;
+}
+
+const char *patterns_refuse_topic(const struct config *config, const struct config_sink *sink,
+                                  const char *name)
+{
+    if (!patterns_is_topic_name(name)) {
         return "is not the name of a topic: that has 1 to 249 letters, digits, \".\", \"_\" and "
                "\"-\"";
     }

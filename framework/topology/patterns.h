@@ -20,6 +20,8 @@ bool patterns_source_reads(const struct config *config, const struct config_sour
 /** Whether a sink without a plugin names the topic, or its records may choose it. */
 bool patterns_sink_writes(const struct config *config, const struct config_sink *sink,
                           const char *topic);
+/** Whether Kafka allows this name for a topic. */
+bool patterns_is_topic_name(const char *name);
 /** Why a record of the sink may not choose this name, as a static text. NULL: it may. */
 const char *patterns_refuse_topic(const struct config *config, const struct config_sink *sink,
                                   const char *name);

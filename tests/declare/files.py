@@ -44,6 +44,15 @@ CELLS = {
     "rare": (["2024-05-01T10:00:00+02:00[Europe/Berlin]", "", ""], "TEXT", "", "2024-05-01T10:00:00+02:00[Europe/Berlin]"),
     "open": (["01/02/2024", "03/04/2024", ""], "TEXT", "'%d/%m/%Y') or DATE WITH (format = '%m/%d/%Y')", "01/02/2024"),
     "both": (["13/01/2024", "01/13/2024", ""], "TEXT", '"01/13/2024"', "13/01/2024"),
+    "late": (["unknown", "2024-05-01", ""], "TEXT", 'has times, and texts such as "unknown"', "unknown"),
+    "stamp": (["2024-05-01", "20240501", ""], "TEXT", "has numbers, and texts", "2024-05-01"),
+    "signs": (["1.5", "1,5", ""], "TEXT", '"1,5" is not written', "1.5"),
+    "packed": (["AeJA", "AJiW", ""], "TEXT", "base64", "AeJA"),
+    "town": (["Jena", "Bonn", "KIEL"], "TEXT", "", "Jena"),
+    "tiny": (["1e-400", "1", ""], "DOUBLE", "DOUBLE keeps", 0),
+    "unset": (["1714557600000", "0", "1714557600001"], "BIGINT", "unit = 'ms'", 1714557600000),
+    "born": (["-486400000000", "86400000", "686400000000"], "BIGINT", "unit = 'ms'", -486400000000),
+    "people": (["1400000000", "83000000", "5000"], "BIGINT", "", 1400000000),
     "version": (["1.20.10", "1.21.11", ""], "TEXT", "may be numbers", "1.20.10"),
     "missing": (["1.10", "NA", ""], "TEXT", '"NA"', "1.10"),
     "grouped": (["1,234.50", "5", ""], "DECIMAL(18, 2)", "", Decimal("1234.5")),
@@ -108,6 +117,18 @@ class Files(harness.TestCase):
         self.assertEqual((found[0]["user"], found[1]["any"], found[1]["odd"]),
                          ({"id": 1, "seen": "2024-05-31"}, "x", rows[1]["odd"]))
 
+    def test_a_record_that_only_resembles_an_envelope_keeps_its_fields(self):
+        for row in ({"op": "u", "before": {"n": 1}, "after": {"n": 2}, "user": "ann"},
+                    {"schema": None, "payload": {"n": 1}, "id": 7}, {"schema": {"type": "v1"}, "payload": 1, "id": 7}):
+            with self.subTest(row):
+                self.assertEqual(self.select(self.declare("a.json", harness.json_lines([row])), "a.json"), [row])
+
+    def test_change_events_without_keys_pass_the_check(self):
+        for more in ({"source": {}, "tenant": 1}, {"ts_ms": 1}):
+            events = [{"op": "u", "before": None, "after": {"n": 1}, **more},
+                      {"op": "d", "before": {"n": 1}, "after": None, **more}]
+            self.assertEqual(columns_of(self.declare("a.json", harness.json_lines(events)))[0], {"n": "BIGINT"})
+
     def test_each_proposed_watermark_is_valid_and_covers_the_disorder(self):
         rows = [{"end": f"2024-05-01T10:0{minute}:00Z", "meta": {"sent": f"2{day}.05.2024"}} for minute, day in [(5, 1), (0, 2)]]
         statement = self.declare("a.json", harness.json_lines(rows))
@@ -154,6 +175,8 @@ class Files(harness.TestCase):
                 ("a.txt", "a,b\n1,2\n", [], 1, "--format csv"), ("a.csv", "a,b\n1,2\n3\n", [], 1, "a.csv: line 3"),
                 ("a.txt", '{"a": 1}\nbroken\n', [], 1, "does not read all samples: line 2"),
                 ("a.json", '{"a": 1}', ["b.json"], 1, "no file b.json"), ("a.json", "{}", ["--last", "0"], 2, "--last"),
+                ("a.json", '{"a": 1}', ["in/b.json", "--broker", "local:none"], 1, "no file in/b.json"),
+                ("a.csv", "city,size\n,km\nUlm,119\nJena,114\n", [], 1, "the units of the header"),
                 ("a.json", "{}", ["--separator", ";"], 2, "--separator")]:
             with self.subTest(message):
                 self.assertIn(message, self.job.execute("declare", self.job.write_file(name, content), *words, code=code).stderr)

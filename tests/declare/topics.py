@@ -115,6 +115,21 @@ class Topics(harness.TestCase):
         self.assertEqual(columns_of(statement)[0],
                          {"n": "DOUBLE", "day": "DATE", "list": "ROW<next JSON>", "unseen": "BOOLEAN", "extra": "BIGINT"})
         self.assertIn("format = 'json_schema'", statement)
+        self.assertEqual(columns_of(statement)[1]["unseen"], "no sample has this field")
+
+    def test_only_the_warnings_that_a_comment_announces_pass_the_check(self):
+        for topic, policy, names in [("keyless", "compact", ["n"]), ("unseen", "delete", ["n", "m", "a.b"])]:
+            with self.subTest(topic):
+                schema = {"type": "object", "properties": {name: {"type": "integer"} for name in names}}
+                value = self.registry.add(f"{topic}-value", schema, "JSON") + b'{"n": 1}'
+                key = self.registry.add(f"{topic}-key", '"int"') + b"\4"
+                self.job.create_topics(topic, "--set", f"cleanup.policy={policy}")
+                self.job.produce(topic, [{"key_base64": base64.b64encode(key).decode(),
+                                          "value_base64": base64.b64encode(value).decode()}])
+                self.assertEqual(self.job.execute("declare", topic, "--job", self.job.file).stderr, "")
+                self.registry.schemas[len(self.registry.schemas)]["ruleSet"] = {
+                    "domainRules": [{"name": "pii", "type": "ENCRYPT", "mode": "WRITEREAD"}]}
+                self.assertIn("does not decrypt", self.job.execute("declare", topic, "--job", self.job.file, code=1).stderr)
 
     def test_a_frame_needs_a_registry(self):
         self.job.create_topics("shop.orders")

@@ -11,6 +11,7 @@
 #include "cli/topics/input_options.h"
 #include "cli/try/workspace.h"
 #include "record/ascii.h"
+#include "topology/patterns.h"
 
 #include <stdio.h>
 #include <strings.h>
@@ -141,6 +142,9 @@ static void name_source(struct declaring *declaring, struct bytes given, struct 
 static enum status read_topic(struct declaring *declaring, struct samples *samples,
                               struct error *error)
 {
+    if (!patterns_is_topic_name(samples->name)) {
+        return error_set(error, STATUS_FATAL, ERROR_IO, "there is no file %s", samples->name);
+    }
     if (declaring->job == NULL) {
         return error_set(error, STATUS_FATAL, ERROR_IO,
                          "there is no file %s; for a topic, give --job or --broker", samples->name);

@@ -5,6 +5,7 @@
 #include "codec/describe.h"
 #include "record/bytes.h"
 #include "record/json/json.h"
+#include "record/sql_lexer.h"
 
 void decoder_finish(struct decoder *decoder)
 {
@@ -111,22 +112,38 @@ enum status decoder_read(struct decoder *decoder, const struct spooled_record *s
 
 /* ---- Finding the format ---- */
 
+/* `names` has blanks between them. An envelope would drop any other field of the scanned object. */
+static bool has_only_fields(leat_bytes object, const char *names)
+{
+    leat_json_field name;
+    leat_json_field value;
+    for (size_t at = 0; leat_json_next(leat_json_root(object).text, &at, &name, &value);) {
+        if (!leat_sql_is_one_of(name.text.data, name.text.size, names)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static bool has_envelope(leat_bytes data)
 {
     leat_json_field members[] = {{"schema"}, {"payload"}, {"schema.type", true}};
     return leat_json_scan(data, members, 3, &(size_t){0}) == NULL &&
            members[1].kind != LEAT_JSON_ABSENT &&
-           (members[0].kind == LEAT_JSON_NULL || members[2].kind == LEAT_JSON_STRING);
+           (members[0].kind == LEAT_JSON_NULL || members[2].kind == LEAT_JSON_STRING) &&
+           has_only_fields(data, "schema payload");
 }
 
 static bool is_change_event(leat_bytes data)
 {
-    leat_json_field members[] = {{"op"}, {"before"}, {"after"}};
-    return data.data != NULL && leat_json_scan(data, members, 3, &(size_t){0}) == NULL &&
+    leat_json_field members[] = {{"op"}, {"before"}, {"after"}, {"source"}};
+    return data.data != NULL && leat_json_scan(data, members, 4, &(size_t){0}) == NULL &&
            members[0].kind == LEAT_JSON_STRING && members[0].text.size == 1 &&
            strchr("crudt", *(const char *)members[0].text.data) != NULL &&
            (members[1].kind == LEAT_JSON_OBJECT || members[2].kind == LEAT_JSON_OBJECT ||
-            (members[1].kind == LEAT_JSON_NULL && members[2].kind != LEAT_JSON_ABSENT));
+            (members[1].kind == LEAT_JSON_NULL && members[2].kind != LEAT_JSON_ABSENT)) &&
+           (members[3].kind == LEAT_JSON_OBJECT ||
+            has_only_fields(data, "op before after source transaction ts_ms ts_us ts_ns"));
 }
 
 /* One of Java's numbers may begin like a frame, so a key need not have the schema that it names. */

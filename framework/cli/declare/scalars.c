@@ -12,7 +12,8 @@ enum {
     DOUBLE_DIGITS = 17,
     DOUBLE_WHOLE_DIGITS = 15,
     NUMBER_SIZE_MOST = 400,
-    BASE64_SIZE_MOST = 24
+    BASE64_SIZE_MOST = 24,
+    LATER_TIME_TRIES = 100 /* Trying all spellings is slow. */
 };
 
 /* The parts of a text that begins like a number. */
@@ -84,6 +85,16 @@ static bool has_digits_of_date(int64_t number)
            day <= 31;
 }
 
+static void count_time(struct numbers *numbers, double value)
+{
+    static const double seconds_1980 = 315532800, seconds_2100 = 4102444800;
+    double seconds = fabs(value);
+    for (size_t i = 0; i < TIME_UNIT_COUNT; i++) {
+        numbers->times[i] += seconds >= seconds_1980 && seconds < seconds_2100;
+        seconds /= 1000;
+    }
+}
+
 void numbers_add(struct numbers *numbers, leat_bytes text)
 {
     const struct numeral numeral = numeral_of(text);
@@ -92,13 +103,15 @@ void numbers_add(struct numbers *numbers, leat_bytes text)
     int64_t whole = 0;
     numbers->exceeds_bigint |= is_whole && !leat_json_integer(text, 0, &whole, NULL);
     numbers->days += has_digits_of_date(whole);
+    count_time(numbers, value);
     numbers->digits = (int)larger(numbers->digits, numeral.digits);
     numbers->places = (int)larger(numbers->places, numeral.places);
     numbers->has_exponent |= !numeral.is_all;
     numbers->has_code |= !numeral.is_all && !numeral.has_point && *numeral.whole == '0' &&
                          ascii_is_digit(numeral.rest[1]);
-    numbers->exceeds_double |= isinf(value) || count_significant(numeral) >
-                                                   (is_whole ? DOUBLE_WHOLE_DIGITS : DOUBLE_DIGITS);
+    int significant = count_significant(numeral);
+    numbers->exceeds_double |= (significant > 0 && !isnormal(value)) ||
+                               significant > (is_whole ? DOUBLE_WHOLE_DIGITS : DOUBLE_DIGITS);
     numbers->least = numbers->count == 0 || value < numbers->least ? value : numbers->least;
     numbers->most = numbers->count == 0 || value > numbers->most ? value : numbers->most;
     numbers->count += 1;
@@ -133,18 +146,40 @@ static bool is_short_base64(leat_bytes text)
     return fits;
 }
 
+/* Three bytes need no padding, but seldom give a word with at most a first capital. */
+static bool has_base64_mark(leat_bytes text)
+{
+    const char *at = text.data;
+    bool has_small = false;
+    bool has_later_capital = false;
+    for (size_t i = 0; i < text.size; i++) {
+        if (ascii_is_among(at[i], "+/=")) {
+            return true;
+        }
+        has_small |= at[i] >= 'a' && at[i] <= 'z';
+        has_later_capital |= i > 0 && at[i] >= 'A' && at[i] <= 'Z';
+    }
+    return has_small && has_later_capital;
+}
+
 void texts_add(struct texts *texts, leat_bytes text)
 {
     bool was_time = texts->times == texts->count;
     bool is_time = was_time && spellings_narrow(&texts->spellings, text);
-    if (texts->count == 0 || (was_time && !is_time)) {
+    bool is_plain = leat_json_is_number(text);
+    if (texts->count == 0 || (was_time && !is_time) ||
+        (texts->plain == texts->count && !is_plain)) {
         texts->example = leat_utf8_excerpt(text.data, text.size);
+    }
+    if (!was_time && texts->times == 0 && !texts->has_later_time &&
+        texts->count < LATER_TIME_TRIES) {
+        texts->has_later_time = spellings_narrow(&(struct spellings){0}, text);
     }
     texts->count += 1;
     texts->times += is_time;
     if (is_padded(numeral_of(text))) {
         texts->padded += 1;
-    } else if (leat_json_is_number(text)) {
+    } else if (is_plain) {
         texts->plain += 1;
     } else {
         texts->formatted += is_formatted_number(text);
@@ -152,6 +187,6 @@ void texts_add(struct texts *texts, leat_bytes text)
     texts->truths += leat_sql_is_one_of(text.data, text.size, "true false t f yes no");
     if (is_short_base64(text)) {
         texts->base64 += 1;
-        texts->has_base64_padding |= ((const char *)text.data)[text.size - 1] == '=';
+        texts->has_base64_mark |= has_base64_mark(text);
     }
 }

@@ -182,15 +182,6 @@ enum status source_study(struct source *source, const struct config *job, struct
     return status == STATUS_OK ? STATUS_OK : error_prefix(error, "%s", source->samples->name);
 }
 
-bool source_expects_warnings(const struct source *source)
-{
-    bool expects = source->key == KEY_MISSING || source->key == KEY_ALTERNATIVES;
-    for (size_t i = 0; i < source->row->field_count; i++) {
-        expects |= source->row->fields[i]->present == 0;
-    }
-    return expects;
-}
-
 void source_finish(struct source *source)
 {
     shape_destroy(source->row);

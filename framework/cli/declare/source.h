@@ -27,8 +27,6 @@ struct source {
 
 /** `job` gives the registry, and may be NULL. */
 enum status source_study(struct source *source, const struct config *job, struct error *error);
-/** Whether a run must warn of what a comment in the declaration has said. */
-bool source_expects_warnings(const struct source *source);
 void source_finish(struct source *source);
 
 #endif

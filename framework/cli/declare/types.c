@@ -26,19 +26,15 @@ static struct column_type plain(enum kind kind)
 
 static void remark_on_time(struct shape *shape, const struct choice *choice)
 {
-    static const struct {
-        const char *unit;
-        double per_second;
-    } units[] = {{"s", 1}, {"ms", 1e3}, {"us", 1e6}, {"ns", 1e9}};
-    static const double seconds_1980 = 315532800, seconds_2100 = 4102444800;
+    static const char *const units[TIME_UNIT_COUNT] = {"s", "ms", "us", "ns"};
     const struct numbers *numbers = &shape->numbers;
     if (numbers->count == 0) {
         return;
     }
-    for (size_t i = 0; i < sizeof units / sizeof *units; i++) {
-        if (numbers->least >= seconds_1980 * units[i].per_second &&
-            numbers->most < seconds_2100 * units[i].per_second) {
-            remark(shape, "may be a time: TIMESTAMP WITH (unit = '%s')", units[i].unit);
+    /* The others may lie near 1970, or stand for no time, as 0 does. */
+    for (size_t i = 0; i < TIME_UNIT_COUNT; i++) {
+        if (2 * numbers->times[i] >= numbers->count) {
+            remark(shape, "may be a time: TIMESTAMP WITH (unit = '%s')", units[i]);
         }
     }
     if (numbers->days == numbers->count) {
@@ -119,8 +115,10 @@ static void remark_on_texts(struct shape *shape, const struct choice *choice)
     const struct texts *texts = &shape->texts;
     const char *example = texts->example.text;
     bool has_numbers = shape->numbers.count > 0;
-    if (texts->times > 0) {
+    if (texts->times > 0 && texts->times < texts->count) {
         remark(shape, "has times, but \"%s\" is not spelled as those before it", example);
+    } else if (texts->has_later_time) {
+        remark(shape, "has times, and texts such as \"%s\"", example);
     } else if (texts->padded > 0 && texts->padded + texts->plain == texts->count) {
         remark(shape, "has numbers with a leading zero");
     } else if (texts->plain == texts->count && choice->context.are_cells) {
@@ -141,8 +139,8 @@ static void remark_on_texts(struct shape *shape, const struct choice *choice)
                example);
     } else if (texts->truths == texts->count) {
         remark(shape, "may be a BOOLEAN");
-    } else if (texts->base64 == texts->count && !choice->context.are_cells &&
-               (texts->has_base64_padding || choice->context.are_changes)) {
+    } else if (texts->base64 == texts->count &&
+               (texts->has_base64_mark || choice->context.are_changes)) {
         remark(shape, "may be a decimal in base64; if so, let its producer send a schema, or set "
                       "decimal.handling.mode=string in Debezium");
     }
@@ -354,6 +352,9 @@ void types_choose(struct shape *row, struct type_context context)
 {
     for (size_t i = 0; i < row->field_count; i++) {
         choose(row->fields[i], &(struct choice){context});
+        if (row->fields[i]->present == 0 && row->objects > 0) {
+            remark(row->fields[i], "no sample has this field");
+        }
     }
 }
 

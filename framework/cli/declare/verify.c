@@ -26,9 +26,37 @@ struct run {
     uint32_t topic;       /* as the producer numbers it */
     uint32_t topic_index; /* in the graph */
     int64_t now_ms;
-    bool shows_warnings;
+    size_t unseen_columns; /* Each may still cause one warning. */
     atomic_bool has_warned;
 };
+
+static size_t count_unseen_columns(const struct shape *row)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < row->field_count; i++) {
+        count += row->fields[i]->present == 0;
+    }
+    return count;
+}
+
+/* Returns whether a comment in the declaration has said what the warning says. */
+static bool take_announced(struct run *run, const char *warning)
+{
+    static const char *const of_missing_key[] = {"the changes of a table but no PRIMARY KEY",
+                                                 "an update or a delete has no key",
+                                                 "since a stream has no deletions"};
+    if (run->unseen_columns > 0 && strstr(warning, "no record had the field") != NULL) {
+        run->unseen_columns -= 1;
+        return true;
+    }
+    enum key_finding key = run->given->source->key;
+    for (size_t i = 0; i < sizeof of_missing_key / sizeof *of_missing_key; i++) {
+        if (strstr(warning, of_missing_key[i]) != NULL) {
+            return key == KEY_MISSING || key == KEY_ALTERNATIVES;
+        }
+    }
+    return false;
+}
 
 /* What the engine says of its temporary topics and tasks would only confuse. */
 static void take_log_line(void *self, const char *line)
@@ -38,7 +66,7 @@ static void take_log_line(void *self, const char *line)
         strstr(line, "Z level=warn ") != NULL || strstr(line, "Z\",\"level\":\"warn\"") != NULL;
     bool is_of_samples = strstr(line, " component=broker ") == NULL &&
                          strstr(line, "\"component\":\"broker\"") == NULL;
-    if (is_warning && is_of_samples && run->shows_warnings) {
+    if (is_warning && is_of_samples && !take_announced(run, line)) {
         run->has_warned = true;
         (void)fprintf(stderr, "%s\n", line);
     }
@@ -160,7 +188,7 @@ static enum status run_job(struct run *run, struct error *error)
 enum status verify_declaration(const struct verification *verification, struct error *error)
 {
     struct run run = {verification, .now_ms = clock_wall_ms(clock_system()),
-                      .shows_warnings = !source_expects_warnings(verification->source)};
+                      .unseen_columns = count_unseen_columns(verification->source->row)};
     bool is_quiet = !log_enabled(LOG_WARN, "declare");
     if (is_quiet) { /* The verdict must not depend on --log-level. */
         log_set_level(LOG_WARN);

@@ -13,7 +13,7 @@ struct verification {
     const char *directory;    /* It is made for this run. */
 };
 
-/** Fails at a failed record, and at a warning that the source does not expect. */
+/** Fails at a failed record, and at a warning that no comment of the declaration has announced. */
 enum status verify_declaration(const struct verification *verification, struct error *error);
 
 #endif

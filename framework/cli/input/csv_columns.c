@@ -218,8 +218,9 @@ bool csv_looks_like_units(const struct csv_columns *columns, const struct csv_su
         if (cell.size == 0) {
             continue;
         }
-        if (columns->items[i].use != USE_ANY || !survey->has_text || survey->has_later_text ||
-            survey->has_code || survey->numerals == 0) {
+        bool is_open = columns->items[i].use == USE_ANY || columns->items[i].use == USE_SAMPLED;
+        if (!is_open || !survey->has_text || survey->has_later_text || survey->has_code ||
+            survey->numerals == 0) {
             return false;
         }
         first = filled++ == 0 ? cell : first;
