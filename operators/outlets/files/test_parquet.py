@@ -72,11 +72,14 @@ class Directory(Case):
         self.load([])
         self.assert_rows([{"n": 1}])
 
-    def test_a_fraction_that_is_rounded_gets_a_warning(self):
+    def test_a_fraction_is_rounded_only_if_the_type_says_so(self):
         self.write(["x double"])
         exact = ("0.30000000000000004", "0.10000000000000001", "1152921504606847000", "5e-324", "-0.0e5", str(2**200))
         self.assertNotIn("level=warn", self.load([f'{{"x":{text}}}' for text in exact]))
-        self.assertIn('such as 1234567890123456.78 in the column "x"', self.load(['{"x":1234567890123456.78}']))
+        self.assertIn("double(round)", self.load(['{"x":1234567890123456.78}'], code=1))
+        self.write(["x double(round)"])
+        self.assertNotIn("level=warn", self.load(['{"x":9007199254740993}']))
+        self.assert_rows([{"x": float(text)} for text in (*exact, "1234567890123456.78", "9007199254740993")])
 
     def test_a_value_that_debezium_left_out_is_not_stored_as_null(self):
         keys = {"sources": {"in": {"topic": "in", "format": {"type": "connect_json", "unwrap": "debezium"}}}}

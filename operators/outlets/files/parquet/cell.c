@@ -107,16 +107,8 @@ static bool loses_digits(leat_bytes text, double real)
     return !leat_json_compare(text, (leat_bytes){printed, (size_t)size}, &order) || order != 0;
 }
 
-/* Whether a number is written like an id: with no exponent, and no fraction but zeros. */
-static bool is_written_whole(leat_bytes text)
-{
-    size_t size = strspn(text.data, "-0123456789");
-    return size + strspn((const char *)text.data + size, ".0") >= text.size;
-}
-
 /* The number lies within a valid object, so a character follows that ends it for strtod. */
-static const char *to_double(leat_context *ctx, const struct column *column, leat_bytes text,
-                             double *real)
+static const char *to_double(const struct column *column, leat_bytes text, double *real)
 {
     if (read_short_double(text, real)) {
         return NULL;
@@ -129,17 +121,10 @@ static const char *to_double(leat_context *ctx, const struct column *column, lea
     if (vanished || isinf(*real)) {
         return NO_ADVICE;
     }
-    if (!loses_digits(text, *real)) {
-        return NULL;
-    }
-    if (is_written_whole(text)) {
-        return "; it would lose digits, so choose long or json";
-    }
-    leat_warn_once(ctx, "rounded",
-                   "numbers with more digits than a double has are rounded, such as %s in the "
-                   "column \"%s\"; to keep all digits, choose decimal or json",
-                   leat_utf8_excerpt(text.data, text.size).text, column->name);
-    return NULL;
+    return column->rounds || !loses_digits(text, *real)
+               ? NULL
+               : "; it would lose digits, so choose long, decimal or json to keep them, or "
+                 "double(round) for the nearest double";
 }
 
 /* ---- Times ---- */
@@ -237,7 +222,7 @@ static const char *convert(leat_context *ctx, const struct column *column,
     case COLUMN_DECIMAL:
         return is_number ? to_integer(column, digits, &cell->integer) : CAST_ADVICE;
     case COLUMN_DOUBLE:
-        return is_number ? to_double(ctx, column, digits, &cell->real) : CAST_ADVICE;
+        return is_number ? to_double(column, digits, &cell->real) : CAST_ADVICE;
     case COLUMN_TEXT:
         return kind == LEAT_JSON_STRING ? to_text(leat_json_bytes(ctx, field), cell) : CAST_ADVICE;
     case COLUMN_JSON:

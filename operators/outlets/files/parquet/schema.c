@@ -48,6 +48,11 @@ static const char *parse_type(struct time_text text, struct column *column)
             column->scale > column->precision) {
             return "expected decimal(P,S) with P from 1 to 18 digits, of which S follow the point";
         }
+    } else if (type == COLUMN_DOUBLE && take_sign(&text, '(')) {
+        column->rounds = take_name(&text, (const char *const[]){"round", NULL}) == 0;
+        if (!column->rounds || !take_sign(&text, ')')) {
+            return "expected double or double(round)";
+        }
     } else if ((type == COLUMN_DATE || type == COLUMN_TIMESTAMP) && take_sign(&text, '(')) {
         int unit = take_name(&text, units);
         if (unit < 0 || !take_sign(&text, ')')) {

@@ -22,6 +22,7 @@ struct column {
     char *type_text; /* as it was written */
     enum column_type type;
     int precision, scale;  /* of a decimal */
+    bool rounds;           /* A double takes the nearest value for a number with more digits. */
     enum column_unit unit; /* of a date or a timestamp that comes as a number */
 };
 
