@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ROW_NUMBER with a limit: the first or last row of each key, or its n best rows. */
+#include "lineage.h"
 #include "narrow.h"
 #include "precision.h"
 #include "top_n.h"
@@ -297,6 +298,11 @@ void ranks_compile(struct selection *selection, const struct node *call)
         struct entry *node = add_node(&ranking, "first", "distinct");
         relation_sort(job, relation, node);
         precision_sort_by(job, node, ranking.time);
+    }
+    relation->partition_hashes = (struct relation){0}.partition_hashes;
+    for (int i = 0; i < ranking.partition.count; i++) {
+        *list_add(job->tree, relation->partition_hashes) =
+            lineage_of_expression(&scope, ranking.partition.items[i])->hash;
     }
     *list_add(job->tree, relation->columns) = rank;
 }

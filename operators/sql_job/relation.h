@@ -30,7 +30,7 @@ struct meaning {
     bool is_session_time; /* It is `window_time` of a session, one gap after the timestamp. */
     int key_part;         /* It is this part of the table's key, from 1 on; or 0. */
     bool is_rank;         /* It is the rank that ends the table's key. */
-    int partition_part;   /* It is this part of the partition of a ranking by `aggregate`, or 0. */
+    int partition_part;   /* It is this part of the partition of a ranking, or 0. */
     /* It was a time column before a join, and lies up to `lag_ms` before the record's timestamp. */
     bool lags;
     int64_t lag_ms;
@@ -120,6 +120,7 @@ struct relation {
     /* The table is a ranking up to this rank, or it is 0. An empty `key` is PARTITION#RANK. */
     int64_t rank_limit;
     struct names partition;              /* These are the parts of that PARTITION. */
+    LIST(uint32_t) partition_hashes;     /* Each part of a ranking's partition has this lineage. */
     const struct updating_node *updater; /* The nearest such node upstream of a table, or NULL. */
     /* The records come from a source or an operator, so they may have more than these columns. */
     bool has_other_fields;

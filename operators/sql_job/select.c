@@ -176,6 +176,16 @@ static bool is_later_time(const struct scope *scope, const struct node *node)
     return sides == (SIDE_LEFT | SIDE_RIGHT);
 }
 
+/* A result may compute a part of the partition of a ranking again. */
+static void note_partition_part(const struct relation *relation, struct column *column)
+{
+    for (int i = 0; i < relation->partition_hashes.count; i++) {
+        if (relation->partition_hashes.items[i] == column->lineage->hash) {
+            column->meaning.partition_part = i + 1;
+        }
+    }
+}
+
 static void project(struct selection *selection, const char *name)
 {
     struct job *job = selection->job;
@@ -198,6 +208,7 @@ static void project(struct selection *selection, const char *name)
                              : (struct meaning){is_later_time(&scope, result->expression)};
         column.lineage = source != NULL ? lineage_of_column(job, source)
                                         : lineage_of_expression(&scope, result->expression);
+        note_partition_part(&selection->relation, &column);
         *list_add(job->tree, columns) = column;
     }
     struct entry *node = relation_select(job, &selection->relation, name, text_string(&sql), "",

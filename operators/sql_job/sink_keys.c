@@ -114,7 +114,7 @@ static struct names find_row_key(struct job *job, const struct relation *view)
     count -= has_parts && view->rank_limit > 0 && view->key.items[count - 1].rank_name == NULL;
     for (int part = 0; part < count; part++) {
         const char *name = has_parts ? table_key_find_selected(view, part) : NULL;
-        for (int i = 0; !has_parts && name == NULL && i < view->columns.count; i++) {
+        for (int i = 0; name == NULL && i < view->columns.count; i++) {
             const struct column *column = &view->columns.items[i];
             name = column->meaning.partition_part == part + 1 ? column->name : NULL;
         }

@@ -15,6 +15,10 @@ TABLES = {
     "by_rank": (RANKED.format("k, n, x", "n <= 2"), "k, n, x, PRIMARY KEY (k, n)"),
     "by_item": (RANKED.format("k, x", "n <= 3"), "k, x PRIMARY KEY"),
     "runner_up": (RANKED.format("k, x", "n = 2"), "k PRIMARY KEY, x"),
+    "by_sum": ("SELECT x % 3 AS m, x FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY x % 3 ORDER BY x DESC) AS n FROM s) "
+               "WHERE n = 1", "m PRIMARY KEY, x"),
+    "by_text": ("SELECT u, n, x FROM (SELECT upper(k) AS u, x, ROW_NUMBER() OVER (PARTITION BY upper(k) ORDER BY k, x) AS n "
+                "FROM s) WHERE n <= 2", "u, n, x, PRIMARY KEY (u, n)"),
     "joined": (f"SELECT x, c FROM ({RANKED.format('k, x', 'n <= 3')}) r JOIN (SELECT k, min(x) AS c FROM s GROUP BY k) g "
                "USING (k)", "x PRIMARY KEY, c"),
     "computed": ("SELECT upper(k) AS k, count(*) AS n FROM s GROUP BY k HAVING count(*) < 3", "k PRIMARY KEY, n"),
@@ -91,6 +95,11 @@ class Sinks(harness.TestCase):
         self.job.produce("s", [{"key": "9", "value": None}])
         self.job.run()
         self.assertCountEqual(self.database.execute("SELECT * FROM t"), [("a", 10), ("c", 3)])
+
+    def test_another_expression_than_the_partition_is_refused(self):
+        query = "SELECT lower(k) AS k, x FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY upper(k) ORDER BY x) AS n FROM s) WHERE n = 1"
+        self.table_after("(k TEXT, x INT)", query, [("1", {"k": "a", "x": 1})], code=2)
+        self.assertIn("PRIMARY KEY (k)", self.log)
 
     def test_the_clause_gives_the_records_of_any_table_their_key(self):
         self.job.write_file("job.sql", f"CREATE SOURCE s {KEYED_SOURCE}; CREATE SINK o FROM s PRIMARY KEY (x, k);")

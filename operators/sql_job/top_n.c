@@ -58,6 +58,7 @@ static int set_key(struct selection *selection, const struct top_n *top, struct 
     }
     (void)entry_set_text(tree, params, "rank_in_key", name);
     relation->key = (struct relation){0}.key;
+    relation->partition_hashes = (struct relation){0}.partition_hashes;
     for (int i = 0; i < top->key.count; i++) {
         const struct key_field *field = &top->key.items[i];
         *list_add(tree, relation->key) = (struct key_part){field->name, field->type};
