@@ -31,22 +31,14 @@ struct outlet_options online_check_sink_options(const struct program *program, s
     };
 }
 
-static bool compares_keys(const struct outlet_options *options)
-{
-    return options->parameters != NULL && outlet_declares(options->plugin, "upsert") &&
-           parameters_is_given(options->parameters, "upsert") && !options->input.same_key &&
-           options->input.key.count > 0;
-}
-
-/* Only these sinks have changed what they store. The sink reports any error that stays. */
+/* Only these plugins have changed what they store. The sink reports any error that stays. */
 static enum status ask_for_changed_meanings(const struct program *program, struct error *error)
 {
     for (size_t i = 0; i < program->config->sink_count; i++) {
         const struct config_sink *sink = &program->config->sinks[i];
         struct outlet_options options = online_check_sink_options(program, i);
-        if (options.parameters == NULL ||
-            (strcmp(options.plugin->outlet.name, "postgresql") != 0 &&
-             strcmp(options.plugin->outlet.name, "mysql") != 0 && !compares_keys(&options))) {
+        if (options.parameters == NULL || (strcmp(options.plugin->outlet.name, "postgresql") != 0 &&
+                                           strcmp(options.plugin->outlet.name, "mysql") != 0)) {
             continue;
         }
         AUTO(text_list_finish) struct text_list texts = {0};
@@ -88,6 +80,13 @@ enum status online_check_parameters(const struct program *program, struct error 
         }
     }
     return STATUS_OK;
+}
+
+static bool compares_keys(const struct outlet_options *options)
+{
+    return options->parameters != NULL && outlet_declares(options->plugin, "upsert") &&
+           parameters_is_given(options->parameters, "upsert") && !options->input.same_key &&
+           options->input.key.count > 0;
 }
 
 enum status online_check_primary_keys(const struct program *program, struct error *error)

@@ -42,12 +42,12 @@ class Cases:
         self.job.write({"application": "rows", "sources": {"s": {"topic": "s"}}, "operators": operators or {},
                         "sinks": {"out": sink}})
 
-    def write_sql(self, clause="", options=""):
+    def write_sql(self, clause="", options="", views=PEOPLE):
         params = self.params | {"upsert": TABLE, "table": POSITIONS}
         given = "".join(f", params.{name}.env = '{value['env']}'" if name == "password" else f", params.{name} = '{value}'"
                         for name, value in params.items())
         self.job.file = self.job.write_file(
-            "job.sql", f"{PEOPLE} CREATE SINK out FROM v {clause} WITH (use = '{self.use}'{given}{options});")
+            "job.sql", f"{views} CREATE SINK out FROM v {clause} WITH (use = '{self.use}'{given}{options});")
 
     def feed(self, *records, code=0):
         if not self.has_topic:
@@ -116,16 +116,64 @@ class Cases:
         self.feed(*(person(n, "b", n + 1) for n in range(5)), ({"id": 5}, None))
         self.assertEqual(self.rows(), [f"{n}|b|{n + 1}" for n in range(5)])
 
-    def test_a_wider_primary_key_follows_the_key_of_the_view(self):
-        self.create("id int, name varchar(9), badge int, PRIMARY KEY (id, badge)")
-        self.write_sql()
-        self.feed(person(1, "a", 1), person(2, "b", 1), person(1, "a", 2), ({"id": 2}, None))
-        self.assertEqual(self.rows(), ["1|a|2"])
-
-    def test_a_primary_key_that_begins_with_another_column_needs_the_clause(self):
+    def test_a_wider_primary_key_fails_before_a_row_is_left_behind(self):
         self.create("id int, name varchar(9), badge int, PRIMARY KEY (badge, id)")
         self.write_sql()
-        self.assertIn("has more than the key of the view (id)", self.feed(code=2))
+        self.feed(person(1, "a", 1), person(2, "b", 1), person(1, "c", 1))
+        self.assertIn("same_key = true", self.feed(person(1, "c", 2), code=1))
+        self.assertEqual(self.rows(), ["1|c|1", "2|b|1"])
+        self.write_sql(options=", same_key = true")
+        self.feed(({"id": 2}, None), person(1, "d", 3))
+        self.assertEqual(self.rows(), ["1|d|3"])
+
+    def test_a_wider_primary_key_touches_no_row_of_another_writer(self):
+        self.create("id int, name varchar(9), badge int, PRIMARY KEY (id, badge)")
+        self.ask(f"INSERT INTO {TABLE} VALUES (1, 'other', 9)")
+        self.write_sql(options=", on_error = 'skip'")
+        self.assertIn("PRIMARY KEY (id, badge)", self.feed(({"id": 1}, None), person(1, "a", 1), person(2, "b", 1)))
+        self.assertEqual(self.rows(), ["1|other|9", "2|b|1"])
+
+    def test_a_constant_tells_the_rows_of_a_job_in_sql_apart(self):
+        self.create("origin varchar(9), id int, name varchar(9), PRIMARY KEY (id, origin)")
+        self.ask(f"INSERT INTO {TABLE} VALUES ('b', 1, 'other'), ('b', 2, 'other')")
+        views = PEOPLE.replace("SELECT id, name, badge", "SELECT 'a''s' AS origin, id, name")
+        self.write_sql(views=views)
+        self.feed(person(1, "a", 1), person(2, "b", 1), person(1, "c", 1), ({"id": 2}, None), person(3, "d", 1))
+        self.write_sql(options=", same_key = true", views=views)
+        self.feed(person(2, "e", 1), ({"id": 3}, None))
+        self.assertEqual(self.rows(), ["a's|1|c", "a's|2|e", "b|1|other", "b|2|other"])
+
+    def test_a_constant_tells_the_rows_of_a_job_in_json_apart(self):
+        self.create("id int, n int, origin int, PRIMARY KEY (origin, id)")
+        self.ask(f"INSERT INTO {TABLE} VALUES (7, 9, 2), (8, 9, 2)")
+        self.write_json(operators={"sums": {"use": "aggregate", "from": "s", "table": True, "by": "id",
+                                            "params": {"columns": ["id", "count(*) AS n"]}, "select": ["*", "1 AS origin"]}})
+        self.feed(("a", {"id": 7}), ("b", {"id": 8}))
+        self.feed(("b", None))
+        self.assertEqual(self.rows(), ["7|1|1", "7|9|2", "8|9|2"])
+
+    def test_a_constant_may_stand_beside_the_clause(self):
+        self.create("origin varchar(9), name varchar(9), PRIMARY KEY (origin, name)")
+        self.write_sql("PRIMARY KEY (name)", views=PEOPLE.replace("SELECT id, name, badge", "SELECT 'a' AS origin, name"))
+        self.feed(person(1, "b", 1), person(2, "c", 1), ({"id": 1}, None))
+        self.assertEqual(self.rows(), ["a|c"])
+
+    def test_the_tombstone_of_a_by_list_finds_its_row(self):
+        self.create("name varchar(9), id int, PRIMARY KEY (name, id)")
+        self.write_json(operators={"groups": {"use": "aggregate", "from": "s", "table": True, "by": ["id", "name"],
+                                              "params": {"columns": ["id", "name"]}}})
+        self.feed(("1", {"id": 1, "name": "a"}), ("2", {"id": 2, "name": "a"}))
+        self.feed(("1", {"id": 1, "name": "b"}), ("2", None))
+        self.assertEqual(self.rows(), ["b|1"])
+
+    def test_tombstones_delete_again_once_the_note_is_removed(self):
+        self.create("id int PRIMARY KEY")
+        self.write_json()
+        self.feed(("1", {"id": 1}), ("2", {"id": 2}), ("stray", {"id": 3}))
+        self.assertIn("leat.other_keys", self.feed(("1", None), code=1))
+        self.ask(f"DELETE FROM {POSITIONS} WHERE topic = 'leat.other_keys'")
+        self.feed()
+        self.assertEqual(self.rows(), ["2", "3"])
 
     def test_same_key_deletes_rows_from_before_it(self):
         self.create("id int, name varchar(9), badge int PRIMARY KEY")
@@ -135,6 +183,14 @@ class Cases:
         self.feed(({"id": 1}, None), person(2, "b", 7), person(3, "c", 3), person(3, "c", 4),
                   person(5, "e", 5), ({"id": 5}, None))
         self.assertEqual(self.rows(), ["2|b|7", "3|c|4"])
+
+    def test_same_key_deletes_rows_whose_records_have_waited(self):
+        self.create("id int, name varchar(9) CHECK (name <> 'a'), badge int PRIMARY KEY")
+        self.write_sql(options=", same_key = true, params.tombstones = 'skip'")
+        self.feed(person(1, "a", 1), person(1, "b", 1), code=1)
+        self.write_sql(options=", same_key = true, on_error = 'skip'")
+        self.feed(person(1, "c", 2))
+        self.assertEqual(self.rows(), ["1|c|2"])
 
     def test_the_node_that_a_job_in_json_is_told_works(self):
         self.create("id int PRIMARY KEY, name varchar(9), n int")

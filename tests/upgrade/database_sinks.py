@@ -7,7 +7,7 @@ import re
 import sqlite3
 import unittest
 
-from upgrade_case import UpgradeCase
+from upgrade_case import OLD_BUILD, UpgradeCase
 
 BADGES = """CREATE SOURCE s (id INT PRIMARY KEY, badge INT); CREATE VIEW v AS SELECT id, badge FROM s;
 CREATE SINK out FROM v WITH (use = 'sqlite', params.file = 't.db', params.upsert = 't');"""
@@ -46,6 +46,15 @@ class DatabaseSinks(UpgradeCase):
         self.job.write_file("job.sql", BADGES.replace("WITH (", "WITH (same_key = true, "))
         self.expect((2, 22), (3, 13), (4, 14))
 
+    def test_same_key_passes_the_tombstone_that_has_stopped_the_job(self):
+        self.start_badges("badge")
+        self.job.produce("s", [badge(1, None)])
+        self.job.program = OLD_BUILD / "topology"
+        self.job.run(code=1)
+        self.upgrade()
+        self.job.write_file("job.sql", BADGES.replace("WITH (", "WITH (same_key = true, "))
+        self.expect((2, 12), (3, 13))
+
     def test_the_clause_needs_the_reset(self):
         self.start_badges("badge")
         self.job.produce("s", [badge(1, None), badge(2, 11)])
@@ -64,12 +73,14 @@ class DatabaseSinks(UpgradeCase):
         self.reset()
         self.expect((1, 21))
 
-    def test_a_wider_primary_key_stops_once(self):
-        self.start_badges("id, badge")
-        self.job.produce("s", [badge(1, 21)])
-        self.assertIn("set tombstones to skip", self.job.run(code=2))
-        self.job.run("--keep-state")
-        self.expect((1, 21), (2, 12), (3, 13))
+    def test_a_wider_primary_key_goes_on_until_its_further_column_changes(self):
+        self.start_badges("badge, id")
+        self.job.produce("s", [badge(1, 11), badge(4, 14)])
+        self.expect((1, 11), (2, 12), (3, 13), (4, 14))
+        self.job.produce("s", [badge(1, 21), badge(2, None)])
+        self.assertIn("same_key = true", self.job.run(code=1))
+        self.job.write_file("job.sql", BADGES.replace("WITH (", "WITH (same_key = true, "))
+        self.expect((1, 21), (3, 13), (4, 14))
 
     def test_a_wider_primary_key_keeps_former_rows_if_told(self):
         self.start_badges("id, badge")

@@ -15,13 +15,21 @@ struct leat_names {
     size_t count;
 };
 
+/** A field that has this value in all records. */
+struct leat_constant {
+    const struct leat_constant *next;
+    const char *name, *text;
+    bool is_number;
+};
+
 struct leat_sink_input {
     struct leat_names ignored;
     const char *from;     /* The sink reads this node. */
     const char *bare_key; /* A key that is not an object is this field. It may be NULL. */
     /* If `key` has columns, the primary key of the sink's table must contain either list. */
     struct leat_names key, ranked_key;
-    bool same_key;     /* The file says that it need not. */
+    const struct leat_constant *constants;
+    bool same_key;     /* The file says that its primary key need contain neither. */
     bool has_old_rows; /* Each record brings the row that it replaces (replaced_rows.h). */
     bool shares_table; /* Another sink of the job has the same `upsert`. */
     bool only_reads;   /* The command writes no record, so no primary key is refused. */

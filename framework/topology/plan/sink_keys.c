@@ -3,8 +3,10 @@
  * Plan sink keys: finds the columns that make the key of the records of each sink plugin.
  *
  * The compiler of a job in SQL lists them itself. Otherwise they follow from the nearest `by`
- * upstream, whose node is the *maker* of the key.
+ * upstream, whose node is the *maker* of the key. Constant fields tell the sink's rows from those
+ * of other writers.
  */
+#include "base/try.h"
 #include "record/extensions/notes.h"
 #include "record/sql_lexer.h"
 #include "topology/config/tree.h"
@@ -226,6 +228,92 @@ static const char *find_bare_key(const struct planning *planning, uint32_t maker
     return by->item_count == 1 ? field_name(config->arena, by->items[0]) : NULL;
 }
 
+/* ---- Constants ---- */
+
+static bool is_digits(struct sql_token token)
+{
+    return token.kind == SQL_WORD && strspn(token.text, "0123456789") == token.size;
+}
+
+/* Returns the literal of an item `LITERAL AS name` in a list of results, or a token SQL_END. */
+static struct sql_token find_literal(struct arena *arena, const char *results, const char *name)
+{
+    struct sql_token found = {SQL_END};
+    bool begins_item = true;
+    int depth = 0;
+    for (struct sql_token token = leat_sql_next(results, SQL_SQLITE); token.kind != SQL_END;
+         token = after(token)) {
+        const struct sql_token as = after(token), alias = after(as);
+        if (leat_sql_is_one_of(token.text, token.size, "UNION")) {
+            return (struct sql_token){SQL_END};
+        }
+        if (begins_item && (token.kind == SQL_STRING || is_digits(token)) &&
+            leat_sql_is_one_of(as.text, as.size, "AS") &&
+            (alias.kind == SQL_WORD || alias.kind == SQL_NAME)) {
+            const char *given = text_of(arena, alias);
+            given += strncmp(given, "value.", strlen("value.")) == 0 ? strlen("value.") : 0;
+            found = strcmp(given, name) == 0 ? token : found;
+        }
+        depth += (*token.text == '(') - (*token.text == ')');
+        begins_item = depth == 0 && leat_sql_is_one_of(token.text, token.size, ", SELECT");
+    }
+    return found;
+}
+
+/* Returns the literal that the node gives as this field, or a token SQL_END. */
+static struct sql_token literal_of_field(const struct planning *planning, uint32_t node,
+                                         const char *name)
+{
+    const struct config_operator *given = planning_given(planning, node);
+    struct arena *arena = planning->graph->config->arena;
+    const struct value *select = find_param(given->params, given->param_count, "select");
+    if (select != NULL && select->kind == VALUE_STRING) {
+        return find_literal(arena, select->text, name);
+    }
+    struct sql_token found = {SQL_END};
+    for (size_t i = 0; select != NULL && found.kind == SQL_END && i < select->item_count; i++) {
+        found = find_literal(arena, select->items[i], name);
+    }
+    return found;
+}
+
+/* Lists the literals among the results of the last node that chooses or adds fields. */
+static const struct leat_constant *find_constants(const struct planning *planning, uint32_t sink)
+{
+    struct arena *arena = planning->graph->config->arena;
+    const struct leat_constant *list = NULL;
+    bool passes = true;
+    for (uint32_t node = sink;
+         passes && (node = find_feeder(planning->graph, node)) != GRAPH_NONE;) {
+        const struct declared *declared = planning_declared(planning, node);
+        passes = declared == NULL || config_part_is_half(planning_given(planning, node)->part) ||
+                 (declared->output_count > 0 && declared->outputs[0].passes_fields);
+        for (size_t i = 0; declared != NULL && i < declared->field_count; i++) {
+            const struct declared_field *field = &declared->fields[i];
+            if (field->use != LEAT_FIELD_GIVEN) {
+                continue;
+            }
+            passes = false;
+            const struct sql_token literal = literal_of_field(planning, node, field->name);
+            if (literal.kind == SQL_END || literal.unclosed) {
+                continue;
+            }
+            bool is_number = literal.kind != SQL_STRING;
+            AUTO_FREE char *text =
+                is_number ? NULL : leat_sql_unquote(literal.text + 1, literal.size - 2, '\'');
+            struct leat_constant *constant = config_take(arena, sizeof *constant);
+            *constant = (struct leat_constant){list, config_format(arena, "%s", field->name),
+                                               text == NULL ? text_of(arena, literal)
+                                                            : config_format(arena, "%s", text),
+                                               is_number};
+            list = constant;
+        }
+    }
+    return list;
+}
+
+/* ---- Sinks ---- */
+
 static bool shares_table(const struct config *config, const struct config_sink *sink)
 {
     const char *table = text_param(sink->params, sink->param_count, "upsert", "");
@@ -253,6 +341,7 @@ void findings_on_sink_keys(struct planning *planning)
             .bare_key = way.maker == GRAPH_NONE ? NULL : find_bare_key(planning, way.maker),
             .key = sink->row_key,
             .ranked_key = sink->ranked_key,
+            .constants = find_constants(planning, outlet->node),
             .same_key = sink->same_key,
             .has_old_rows = way.has_old_rows,
             .shares_table = shares_table(graph->config, sink)};

@@ -71,32 +71,15 @@ static leat_status describe_statements(struct records *records, struct session *
     return LEAT_OK;
 }
 
-/* Answers a question about the table with names, each of which ends with a NUL. */
-static leat_status ask_names(struct session *session, leat_context *ctx, const char *question,
-                             MYSQL_BIND place[2], const char **names)
+/* The description of a result does not tell which columns are generated, but the catalogue does. */
+static leat_status mark_generated(struct upsert_table *table, struct session *session,
+                                  leat_context *ctx, const MYSQL_FIELD *first)
 {
-    enum { NAMES_SIZE = 4096 };
-    char *text = memset(leat_scratch(ctx, NAMES_SIZE + 2), 0, NAMES_SIZE + 2);
-    MYSQL_BIND answer = {
-        .buffer_type = MYSQL_TYPE_STRING, .buffer = text, .buffer_length = NAMES_SIZE};
-    *names = text;
-    TRY(session_prepare(session, ctx, SESSION_QUESTION, question, NULL));
-    (void)mysql_stmt_bind_param(session->statements[SESSION_QUESTION], place);
-    return session_ask(session, ctx, SESSION_QUESTION, &answer, &(bool){false});
-}
-
-/* The description of a result tells neither which columns are generated, nor which one begins the
-   primary key. */
-static leat_status ask_catalogue(struct upsert_table *table, struct session *session,
-                                 leat_context *ctx, const MYSQL_FIELD *first)
-{
-    static const char of_generated[] =
+    static const char question[] =
         "SELECT LEFT(GROUP_CONCAT(column_name SEPARATOR 0x00), 1000) FROM "
         "information_schema.columns WHERE table_schema = ? AND table_name = ? AND "
         "generation_expression <> ''";
-    static const char of_leading[] =
-        "SELECT column_name FROM information_schema.statistics WHERE table_schema = ? AND "
-        "table_name = ? AND index_name = 'PRIMARY' AND seq_in_index = 1";
+    enum { NAMES_SIZE = 4096 };
     MYSQL_BIND place[2];
     for (int i = 0; i < 2; i++) { /* The next question frees `first`. */
         const char *name = i == 0 ? first->db : first->org_table;
@@ -105,18 +88,19 @@ static leat_status ask_catalogue(struct upsert_table *table, struct session *ses
                                 .buffer = memcpy(leat_scratch(ctx, size + 1), name, size + 1),
                                 .buffer_length = size};
     }
-    const char *generated = "", *leading = "";
-    TRY(ask_names(session, ctx, of_generated, place, &generated));
-    if (table->input.key.count > 0 && upsert_count_keys(table) > table->input.key.count) {
-        TRY(ask_names(session, ctx, of_leading, place, &leading));
-    }
-    for (size_t i = 0; i < table->count; i++) {
-        table->columns[i].leads = strcmp(table->columns[i].name, leading) == 0;
-        for (const char *name = generated; *name != 0; name += strlen(name) + 1) {
+    TRY(session_prepare(session, ctx, SESSION_QUESTION, question, NULL));
+    char *names = memset(leat_scratch(ctx, NAMES_SIZE + 2), 0, NAMES_SIZE + 2);
+    MYSQL_BIND answer = {
+        .buffer_type = MYSQL_TYPE_STRING, .buffer = names, .buffer_length = NAMES_SIZE};
+    bool found = false;
+    (void)mysql_stmt_bind_param(session->statements[SESSION_QUESTION], place);
+    leat_status status = session_ask(session, ctx, SESSION_QUESTION, &answer, &found);
+    for (const char *name = names; *name != 0; name += strlen(name) + 1) {
+        for (size_t i = 0; i < table->count; i++) {
             table->columns[i].generated |= strcmp(table->columns[i].name, name) == 0;
         }
     }
-    return LEAT_OK;
+    return status;
 }
 
 /* The server describes a TEXT column as a BLOB. */
@@ -150,7 +134,7 @@ static leat_status describe_table(struct records *records, struct session *sessi
             values_describe_key(ctx, &columns[i], &table->columns[i]);
         }
     }
-    TRY(ask_catalogue(table, session, ctx, &columns[0]));
+    TRY(mark_generated(table, session, ctx, &columns[0]));
     return primary_key_check(table, ctx);
 }
 
@@ -330,8 +314,8 @@ static leat_status run_form(struct records *records, struct session *session, le
     }
     struct cell *cells = &records->cells[index * records->stride];
     size_t count = row->count;
-    for (size_t i = row->count - row->keys; i < row->count && form != UPSERT_INSERT; i++) {
-        if (records->table.columns[row->columns[i]].merges) {
+    for (size_t i = row->count - row->keys; i < row->count; i++) {
+        if (upsert_repeats(&records->table, row->columns[i], form)) {
             cells[count++] = cells[i];
         }
     }
@@ -360,6 +344,10 @@ static leat_status write_row(struct records *records, struct session *session, l
        field. */
     leat_status status = run_form(records, session, ctx, index, UPSERT_INSERT);
     int slot = SESSION_UPSERT + UPSERT_INSERT;
+    if (status == LEAT_OK && records->table.is_wider &&
+        mysql_stmt_affected_rows(session->statements[slot]) == 0) {
+        return primary_key_refuse_wider(&records->table, ctx, false);
+    }
     if (status == LEAT_ERR_RECORD && session_error(session, slot) == DUPLICATE &&
         strstr(mysql_stmt_error(session->statements[slot]), "PRIMARY'") != NULL) {
         return upsert_refuse_duplicate(&records->table, ctx,

@@ -108,7 +108,7 @@ static void settle_cast(const struct type *type, struct upsert_column *column)
 }
 
 /* The columns of the answer in types_read_table. */
-enum { INFO_IDENTITY = 4, INFO_DEFERRABLE, INFO_CAST, INFO_MODIFIER, INFO_MERGES, INFO_LEADS };
+enum { INFO_IDENTITY = 4, INFO_DEFERRABLE, INFO_CAST, INFO_MODIFIER, INFO_MERGES };
 
 static void read_traits(leat_context *ctx, const PGresult *answer, int row,
                         struct upsert_table *table)
@@ -124,7 +124,6 @@ static void read_traits(leat_context *ctx, const PGresult *answer, int row,
     column->cast = copy(ctx, (leat_bytes){cast, strlen(cast)});
     column->places = (int)strtol(PQgetvalue(answer, row, INFO_MODIFIER), NULL, 10);
     column->merges = *PQgetvalue(answer, row, INFO_MERGES) == 't';
-    column->leads = *PQgetvalue(answer, row, INFO_LEADS) == 't';
 }
 
 leat_status types_read_table(struct session *session, leat_context *ctx, struct upsert_table *table,
@@ -133,8 +132,7 @@ leat_status types_read_table(struct session *session, leat_context *ctx, struct 
     static const char question[] =
         "SELECT attname, atttypid, attgenerated <> '', k.oid IS NOT NULL, attidentity = 'a', "
         "condeferrable, format_type(atttypid, atttypmod), greatest(atttypmod, typtypmod), "
-        "typname = 'citext' OR NOT collisdeterministic, attnum = conkey[1] FROM "
-        "pg_catalog.pg_attribute "
+        "typname = 'citext' OR NOT collisdeterministic FROM pg_catalog.pg_attribute "
         "JOIN pg_catalog.pg_type t ON t.oid = atttypid "
         "LEFT JOIN pg_catalog.pg_collation c ON c.oid = attcollation "
         "LEFT JOIN pg_catalog.pg_constraint k ON conrelid = attrelid AND contype = 'p' AND attnum "

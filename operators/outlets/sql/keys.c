@@ -2,6 +2,7 @@
 #include "outlets/sql/keys.h"
 
 #include "base/try.h"
+#include "record/extensions/replaced_rows.h"
 
 #include <ctype.h>
 #include <string.h>
@@ -117,10 +118,12 @@ static leat_status store_note(const leat_outlet *calls, void *self, leat_context
 }
 
 static leat_status ask_for_known_rows(struct keys_seen *seen, const leat_outlet *calls, void *self,
-                                      leat_context *ctx, const leat_position *from)
+                                      leat_context *ctx, const leat_batch *batch)
 {
+    const leat_position *from = &batch->from;
     leat_position note = {.topic = "leat.known_rows", .partition = from->partition, .offset = -1};
-    bool is_first = from->offset <= 0;
+    bool is_first = from->offset <= 0 &&
+                    leat_header_find(&batch->records[0], LEAT_REPLACES_HEADER).data != NULL;
     TRY(is_first ? store_note(calls, self, ctx, note) : calls->position(self, ctx, &note));
     seen->knows_all_rows = is_first || note.offset > 0;
     return LEAT_OK;
@@ -130,7 +133,7 @@ leat_status keys_write(struct keys_seen *seen, const leat_outlet *calls, void *s
                        leat_context *ctx, leat_batch *batch)
 {
     if (seen->gets_old_rows && batch->count > 0 && batch->from.offset != LEAT_NOT_KEPT) {
-        TRY(ask_for_known_rows(seen, calls, self, ctx, &batch->from));
+        TRY(ask_for_known_rows(seen, calls, self, ctx, batch));
     }
     if (seen->is_watched && (seen->has_note || has_tombstone(batch))) {
         leat_position note = no_note;

@@ -2,7 +2,6 @@
 #include "outlets/sql/primary_key.h"
 
 #include "record/extensions/sink_settings.h"
-#include "record/extensions/upgrade.h"
 #include "record/extensions/wording.h"
 
 #include <ctype.h>
@@ -60,87 +59,120 @@ static struct leat_words spell_columns(const struct upsert_table *table, const c
     return words;
 }
 
-static leat_status refuse(const struct upsert_table *table, leat_context *ctx)
+static struct leat_words spell_input_key(const struct upsert_table *table)
 {
-    const struct leat_sink_input *input = &table->input;
     struct leat_words key = {""};
-    for (size_t i = 0; i < input->key.count; i++) {
+    for (size_t i = 0; i < table->input.key.count; i++) {
         append(&key, i == 0 ? "" : ", ");
-        append(&key, input->key.items[i]);
+        append(&key, table->input.key.items[i]);
     }
-    const char *problem = contains(table, input->key) ? "has more than" : "lacks";
+    return key;
+}
+
+/* Words the fix that gives the records the table's primary key. */
+static const char *advise_key(const struct upsert_table *table, leat_context *ctx)
+{
+    enum { ADVICE_SIZE = 512 };
+    char *text = leat_scratch(ctx, ADVICE_SIZE);
     if (leat_wording(ctx) != NULL) {
-        return leat_fail(
-            ctx, LEAT_ERR_FATAL,
-            "the primary key of %s %s the key of the view (%.100s), so rows could be "
-            "lost or left behind. Write PRIMARY KEY (%s) before the WITH of the sink, and "
-            "reset a job that has run. If no primary key ever passes from one key of the "
-            "view to another, write same_key = true in that WITH instead",
-            table->name, problem, key.text, spell_columns(table, "@", "\"").text);
+        (void)snprintf(text, ADVICE_SIZE,
+                       "Write PRIMARY KEY (%.150s) before the WITH of the sink, and reset a job "
+                       "that has run",
+                       spell_columns(table, "@", "\"").text);
+        return text;
     }
     /* A single item would lose its type in the key. */
     bool is_single = upsert_count_keys(table) == 1;
+    (void)snprintf(text, ADVICE_SIZE,
+                   "Let the sink read this node, and reset a job that has run: \"%s_keyed\": "
+                   "{\"use\": \"top_n\", \"from\": \"%s\", \"by\": %s%.200s%s, \"table\": true, "
+                   "\"params\": {\"limit\": 1, \"rank\": \"\"}}",
+                   leat_node(ctx), table->input.from, is_single ? "\"json_build_object(" : "[",
+                   spell_columns(table, is_single ? "'?', @" : "\"@\"", "\\\"").text,
+                   is_single ? ")\"" : "]");
+    return text;
+}
+
+static leat_status refuse(const struct upsert_table *table, leat_context *ctx)
+{
     return leat_fail(
         ctx, LEAT_ERR_FATAL,
-        "the primary key of %s %s the input's key (%.60s), so rows could be lost. Let "
-        "the sink read this node, and reset a job that has run: \"%s_keyed\": {\"use\": "
-        "\"top_n\", \"from\": \"%s\", \"by\": %s%s%s, \"table\": true, \"params\": "
-        "{\"limit\": 1, \"rank\": \"\"}}. If no primary key changes its row, set "
-        "\"same_key\": true instead",
-        table->name, problem, key.text, leat_node(ctx), input->from,
-        is_single ? "\"json_build_object(" : "[",
-        spell_columns(table, is_single ? "'?', @" : "\"@\"", "\\\"").text, is_single ? ")\"" : "]");
+        "the primary key of %s lacks the %s (%.100s), so rows could be lost. %s. %s", table->name,
+        leat_words_either(ctx, "input's key", "key of the view"), spell_input_key(table).text,
+        advise_key(table, ctx),
+        leat_words_either(ctx, "If no primary key changes its row, set \"same_key\": true instead",
+                          "If no primary key ever passes from one key of the view to another, "
+                          "write same_key = true in that WITH instead"));
+}
+
+leat_status primary_key_refuse_wider(const struct upsert_table *table, leat_context *ctx,
+                                     bool is_tombstone)
+{
+    /* A job in SQL remembers rows only for a sink that has no PRIMARY KEY. */
+    char keyed[256];
+    (void)snprintf(keyed, sizeof keyed, "%s_keyed", leat_node(ctx));
+    bool may_remember = leat_wording(ctx) != NULL && !table->input.shares_table &&
+                        strcmp(table->input.from, keyed) != 0;
+    return leat_fail(
+        ctx, LEAT_ERR_RECORD, "the primary key of %s has more columns than (%.60s), and %s. %s%s",
+        table->name, spell_input_key(table).text,
+        is_tombstone ? "a tombstone lacks them"
+                     : "a stored row differs only in those: a former row, or another writer's",
+        advise_key(table, ctx),
+        may_remember ? ". If nobody else writes rows with the same keys, same_key = true in that "
+                       "WITH goes on without a reset"
+                     : "");
 }
 
 /* ---- The comparison ---- */
 
-/* Sets `in_row_key`, and returns whether these columns alone find one row of this sink. If they do
-   not begin the primary key that contains them, the columns before may tell writers apart. */
+/* Sets `in_row_key` and `constant`. Returns whether the table has all columns of the row key. */
 static bool mark_row_key(struct upsert_table *table)
 {
     const struct leat_names key = table->input.key;
-    bool has_all = key.count > 0, leads = false;
+    bool has_all = key.count > 0;
     for (size_t i = 0; i < key.count; i++) {
         struct upsert_column *column = find_column(table, key.items[i]);
         has_all &= column != NULL;
         if (column != NULL) {
             column->in_row_key = true;
-            leads |= column->leads;
         }
     }
-    return has_all && !table->input.shares_table && (leads || !contains(table, key));
-}
-
-/* A record does not tell the former values of the other columns, so the input's key finds rows. */
-static void narrow_to_row_key(struct upsert_table *table, leat_context *ctx)
-{
-    for (size_t i = 0; i < table->count; i++) {
-        table->columns[i].key = table->columns[i].in_row_key;
+    for (const struct leat_constant *constant = table->input.constants; has_all && constant != NULL;
+         constant = constant->next) {
+        struct upsert_column *column = find_column(table, constant->name);
+        if (column != NULL && column->key && !column->in_row_key) {
+            column->in_row_key = true;
+            column->constant = constant;
+        }
     }
-    table->updates_first = true;
-    leat_declare_changed_meaning(
-        ctx, "the primary key has more columns than the input's key, and a row whose other columns "
-             "change now replaces its former row; for the old meaning set tombstones to skip");
+    return has_all;
 }
 
-static bool fits(struct upsert_table *table, leat_context *ctx)
+static bool has_further_columns(const struct upsert_table *table)
+{
+    bool found = false;
+    for (size_t i = 0; i < table->count; i++) {
+        found |= table->columns[i].key && !table->columns[i].in_row_key;
+    }
+    return found;
+}
+
+static bool fits(struct upsert_table *table)
 {
     const struct leat_sink_input *input = &table->input;
-    bool finds_row = mark_row_key(table);
-    table->may_use_row_key = finds_row && input->same_key && input->has_old_rows;
+    bool has_row_key = mark_row_key(table), has_more = has_further_columns(table);
+    table->may_use_row_key =
+        has_row_key && input->same_key && input->has_old_rows && !(input->shares_table && has_more);
     table->updates_first |= table->may_use_row_key;
-    if (input->key.count == 0 || input->same_key) {
-        return true;
-    }
+    table->is_wider = false;
     size_t count = upsert_count_keys(table);
     bool may_have_more = input->has_old_rows || !table->deletes;
-    if ((contains(table, input->key) && (may_have_more || count <= input->key.count)) ||
-        (contains(table, input->ranked_key) &&
-         (may_have_more || count <= input->ranked_key.count))) {
+    if (contains(table, input->ranked_key) && (may_have_more || count <= input->ranked_key.count)) {
         return true;
     }
-    if (contains(table, input->key) && finds_row) {
-        narrow_to_row_key(table, ctx);
+    table->is_wider = contains(table, input->key) && has_more && !may_have_more;
+    if (input->key.count == 0 || input->same_key || contains(table, input->key)) {
         return true;
     }
     bool is_bare_key = false;
@@ -163,7 +195,7 @@ leat_status primary_key_check(struct upsert_table *table, leat_context *ctx)
     for (size_t i = 0; i < table->count; i++) {
         table->updates_first |= table->columns[i].merges;
     }
-    return fits(table, ctx) || table->input.only_reads
+    return fits(table) || table->input.only_reads
                ? LEAT_OK
                : leat_sink_setting_status(ctx, refuse(table, ctx));
 }

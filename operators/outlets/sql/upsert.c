@@ -5,6 +5,7 @@
 #include "base/unchanged.h"
 #include "outlets/sql/changes.h"
 #include "outlets/sql/ignored.h"
+#include "outlets/sql/primary_key.h"
 #include "record/base64.h"
 #include "record/bytes.h"
 #include "record/extensions/replaced_rows.h"
@@ -162,21 +163,69 @@ static bool is_object(leat_bytes text)
            leat_json_scan(text, NULL, 0, &(size_t){0}) == NULL;
 }
 
-/* A column of the primary key that the value lacks is a field of the key, or the whole key.
-   A key that is a JSON string counts without its quotes, as a field does. */
-static struct query_value from_key(struct upsert_table *table, leat_context *ctx, leat_bytes key,
-                                   size_t column, bool alone)
+/* Whether the column is one of those that find the record's row. upsert_list_steps leaves this
+   header only on a record whose former primary key is not known. */
+static bool finds_row(const struct upsert_table *table, const leat_record *record, size_t column)
 {
-    if (key.data == NULL) {
-        return (struct query_value){0};
+    return table->may_use_row_key && leat_header_find(record, LEAT_MAY_REPLACE_HEADER).data != NULL
+               ? table->columns[column].in_row_key
+               : table->columns[column].key;
+}
+
+/* Whether one column alone, beside constants, finds the record's row. */
+static bool has_single_key(const struct upsert_table *table, const leat_record *record)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < table->count; i++) {
+        count += table->columns[i].constant == NULL && finds_row(table, record, i);
     }
+    return count == 1;
+}
+
+static struct query_value constant_value(const struct leat_constant *constant)
+{
+    return constant == NULL
+               ? (struct query_value){0}
+               : (struct query_value){.kind = constant->is_number ? QUERY_NUMBER : QUERY_TEXT,
+                                      .bytes = {constant->text, strlen(constant->text)}};
+}
+
+/* The key of a `by` list has an item for each column of the input's key. Returns it as an object,
+   and any other key as it is. */
+static leat_bytes name_items(const struct upsert_table *table, leat_context *ctx, leat_bytes key)
+{
+    const struct leat_names names = table->input.key;
+    if (names.count < 2 || key.size == 0 || *(const char *)key.data != '[' ||
+        leat_json_scan(key, NULL, 0, &(size_t){0}) != NULL) {
+        return key;
+    }
+    leat_json_writer *writer = leat_json_begin(ctx);
+    leat_json_field name, item;
+    size_t count = 0;
+    for (size_t at = 0; leat_json_next(key, &at, &name, &item); count++) {
+        if (count < names.count) {
+            leat_json_put_field(writer, names.items[count], &item);
+        }
+    }
+    const leat_bytes object = leat_json_end(writer);
+    return count == names.count ? object : key;
+}
+
+/* A column of the primary key that the value lacks is a field of the key, a constant, or the whole
+   key. A key that is a JSON string counts without its quotes, as a field does. */
+static struct query_value from_key(struct upsert_table *table, leat_context *ctx,
+                                   const leat_record *record, leat_bytes key, size_t column)
+{
+    const struct leat_constant *constant = table->columns[column].constant;
+    key = name_items(table, ctx, key);
     if (is_object(key)) {
         leat_json_field *fields = leat_scratch(ctx, table->count * sizeof *fields);
         match_fields(table, ctx, key, fields);
-        return query_field_value(ctx, &fields[column]);
+        return fields[column].kind == LEAT_JSON_ABSENT ? constant_value(constant)
+                                                       : query_field_value(ctx, &fields[column]);
     }
-    if (!alone) {
-        return (struct query_value){0};
+    if (constant != NULL || key.data == NULL || !has_single_key(table, record)) {
+        return constant_value(constant);
     }
     bool escaped = false;
     if (key.size >= 2 && *(const char *)key.data == '"' &&
@@ -285,7 +334,7 @@ static bool is_foreign(struct upsert_table *table, leat_context *ctx, const leat
     bool differs = false;
     for (size_t i = row->count - row->keys; i < row->count; i++) {
         const leat_bytes value = row->values[i].bytes;
-        struct query_value key = from_key(table, ctx, record->key, row->columns[i], row->keys == 1);
+        struct query_value key = from_key(table, ctx, record, record->key, row->columns[i]);
         if (key.kind == QUERY_NULL) {
             return false; /* Such a tombstone fails anyway. */
         }
@@ -311,18 +360,11 @@ static leat_status watch_key(struct upsert_table *table, leat_context *ctx,
     return leat_fail(
         ctx, LEAT_ERR_RECORD,
         "the tombstone of %s could delete another key's row, because the sink has "
-        "written records whose keys are not the primary key of %s. Give a statement in "
-        "\"delete\" that finds the rows of :key, or set \"tombstones\" to \"skip\"",
+        "written records whose keys are not the primary key of %.60s. Give a statement in "
+        "\"delete\" that finds the rows of :key, or set \"tombstones\" to \"skip\". If those "
+        "records were mistakes, correct their rows, and delete the sink's row with the topic "
+        "leat.other_keys from its table of positions",
         leat_utf8_excerpt(record->key.data, record->key.size).text, table->name);
-}
-
-/* Whether the column is one of those that find the record's row. upsert_list_steps leaves this
-   header only on a record whose former primary key is not known. */
-static bool finds_row(const struct upsert_table *table, const leat_record *record, size_t column)
-{
-    return table->may_use_row_key && leat_header_find(record, LEAT_MAY_REPLACE_HEADER).data != NULL
-               ? table->columns[column].in_row_key
-               : table->columns[column].key;
 }
 
 static leat_status bind_keys(struct upsert_table *table, leat_context *ctx,
@@ -337,7 +379,11 @@ static leat_status bind_keys(struct upsert_table *table, leat_context *ctx,
         }
         struct query_value value = fields[i].kind != LEAT_JSON_ABSENT
                                        ? query_field_value(ctx, &fields[i])
-                                       : from_key(table, ctx, key, i, row->keys == 1);
+                                       : from_key(table, ctx, record, key, i);
+        if (value.kind == QUERY_NULL && row->deleted && table->is_wider &&
+            !table->columns[i].in_row_key) {
+            return primary_key_refuse_wider(table, ctx, true);
+        }
         if (value.kind == QUERY_NULL) {
             return leat_fail(ctx, LEAT_ERR_RECORD,
                              "the primary key of %s needs the field \"%s\" in the %s, and not null",
@@ -428,6 +474,10 @@ size_t upsert_list_steps(struct upsert_table *table, leat_context *ctx, const le
 {
     leat_bytes old = leat_header_find(record, LEAT_REPLACES_HEADER);
     steps[0] = steps[1] = *record;
+    if (old.data == NULL && is_row_key(table, record->key)) {
+        /* The record has waited for the sink since before the job had `same_key`. */
+        scratch_set_header(ctx, &steps[0], LEAT_MAY_REPLACE_HEADER, record->key);
+    }
     if (!table->deletes || old.data == NULL) {
         return 1;
     }

@@ -17,14 +17,16 @@ struct upsert_column {
        and then a key finds its row only after a cast to this type. */
     const char *cast;
     int places;
-    bool merges;     /* Its collation may ignore case, accents, or blanks at the end. */
-    int width;       /* It fills its texts with blanks to so many characters, or this is 0. */
-    bool key;        /* It is part of the primary key. */
-    bool leads;      /* It is the first column of the primary key. */
-    bool in_row_key; /* It is part of the key of the sink's input. primary_key.c sets it. */
-    bool generated;  /* The database computes it, so its field is ignored. */
-    bool identity;   /* It is generated, but a new row may bring its value. */
-    bool binary;     /* Its field is base64. */
+    bool merges; /* Its collation may ignore case, accents, or blanks at the end. */
+    int width;   /* It fills its texts with blanks to so many characters, or this is 0. */
+    bool key;    /* It is part of the primary key. */
+    /* primary_key.c sets these two. The *row key* tells the rows of this sink from each other and
+       from those of other writers: it is the input's key, and the constants in the primary key. */
+    bool in_row_key;
+    const struct leat_constant *constant;
+    bool generated; /* The database computes it, so its field is ignored. */
+    bool identity;  /* It is generated, but a new row may bring its value. */
+    bool binary;    /* Its field is base64. */
     bool json;
     bool varbit;
     bool verbatim; /* A string or an integer that was written to it equals what it stores. */
@@ -32,6 +34,8 @@ struct upsert_column {
 
 /** UPSERT_MERGE fails with this text in the message if a row that must exist does not. */
 #define UPSERT_NO_ROW "leat found no row"
+/** In a table that `is_wider`, it fails with this text if another row has the row key. */
+#define UPSERT_OTHER_ROW "leat found another row"
 
 /** A sink reads the columns for each batch, so it notices new ones. */
 struct upsert_table {
@@ -44,6 +48,8 @@ struct upsert_table {
     bool updates_first; /* PostgreSQL cannot use ON CONFLICT, as for a key that is checked late. */
     bool deletes;       /* Tombstones delete rows by the primary key. */
     bool may_use_row_key; /* The columns `in_row_key` find a row whose primary key is not known. */
+    /* The primary key has columns beyond the row key, and no record tells their former values. */
+    bool is_wider;
     struct keys_seen seen;
 };
 
@@ -59,7 +65,7 @@ struct upsert_row {
 enum upsert_form {
     UPSERT_DELETE,
     UPSERT_UPDATE,
-    UPSERT_INSERT, /* follows an UPDATE that has found no row */
+    UPSERT_INSERT, /* follows an UPDATE that has found no row; `is_wider` may suppress it */
     UPSERT_MERGE   /* both in one statement of PostgreSQL */
 };
 
@@ -83,9 +89,10 @@ leat_status upsert_bind(struct upsert_table *table, leat_context *ctx, const lea
 /** Whether two rows have the same statements. `other` may be all zero. */
 bool upsert_is_alike(const struct upsert_row *row, const struct upsert_row *other);
 /** The statement, in scratch memory. Its parameters are the row's values, in their order. In MySQL,
- *  UPDATE and DELETE then take each key whose column `merges` once more. */
+ *  the keys for which upsert_repeats is true then follow once more. */
 const char *upsert_text(const struct upsert_table *table, leat_context *ctx,
                         const struct upsert_row *row, enum upsert_form form);
+bool upsert_repeats(const struct upsert_table *table, size_t column, enum upsert_form form);
 /** Words the failure of an INSERT that has met the primary key, although no UPDATE found the row.
  *  `why` is the database's text. */
 leat_status upsert_refuse_duplicate(const struct upsert_table *table, leat_context *ctx,

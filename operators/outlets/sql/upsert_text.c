@@ -62,6 +62,29 @@ static void put_exact_keys(struct writing *w)
     }
 }
 
+static void put_equal_key(struct writing *w, size_t index)
+{
+    const char *cast = w->table->columns[w->row->columns[index]].cast;
+    put_each(w, index, index + 1, cast == NULL ? "@ = ?" : "@ = CAST(? AS ", "");
+    put(w, cast == NULL ? "" : cast);
+    put(w, cast == NULL ? "" : ")");
+}
+
+/* Writes FROM and WHERE for the rows that have the row key. */
+static void put_rows_of_row_key(struct writing *w)
+{
+    const char *between = " WHERE ";
+    put(w, " FROM ");
+    put(w, w->table->name);
+    for (size_t i = w->row->count - w->row->keys; i < w->row->count; i++) {
+        if (w->table->columns[w->row->columns[i]].in_row_key) {
+            put(w, between);
+            put_equal_key(w, i);
+            between = " AND ";
+        }
+    }
+}
+
 static void put_where(struct writing *w)
 {
     size_t first = w->row->count - w->row->keys;
@@ -69,11 +92,8 @@ static void put_where(struct writing *w)
     /* A column that was added after the row is NULL. */
     put_each(w, 0, w->row->deleted ? first : 0, "(@ IS NULL OR @ = ?) AND ", "");
     for (size_t i = first; i < w->row->count; i++) {
-        const char *cast = w->table->columns[w->row->columns[i]].cast;
         put(w, i == first ? "" : " AND ");
-        put_each(w, i, i + 1, cast == NULL ? "@ = ?" : "@ = CAST(? AS ", "");
-        put(w, cast == NULL ? "" : cast);
-        put(w, cast == NULL ? "" : ")");
+        put_equal_key(w, i);
     }
     put_exact_keys(w);
     /* This is always true. It gives these parameters a type even if no INSERT follows. */
@@ -107,11 +127,36 @@ static void put_insert(struct writing *w, const char *before, const char *after)
     put(w, after);
 }
 
+static void put_plain_insert(struct writing *w)
+{
+    if (!w->table->is_wider) {
+        put_insert(w, ") VALUES (", ")");
+        return;
+    }
+    put_insert(w, ") SELECT ", w->table->dialect == SQL_MYSQL ? " FROM DUAL" : "");
+    put(w, " WHERE NOT EXISTS (SELECT 1");
+    put_rows_of_row_key(w);
+    put(w, ")");
+}
+
+/* Writes the condition of the INSERT that follows the query `leat_found`. */
+static void put_unless_found(struct writing *w)
+{
+    if (!w->table->is_wider) {
+        put(w, " WHERE NOT EXISTS (SELECT FROM leat_found)");
+        return;
+    }
+    put(w, " WHERE CASE WHEN EXISTS (SELECT FROM leat_found) THEN false ELSE (SELECT "
+           "('" UPSERT_OTHER_ROW " ' || count(*))::integer");
+    put_rows_of_row_key(w);
+    put(w, " HAVING count(*) > 0) IS NULL END");
+}
+
 /* PostgreSQL checks NOT NULL before ON CONFLICT, so a row with absent fields is updated first. */
 static void put_merge(struct writing *w)
 {
     size_t others = count_others(w->row);
-    if (w->row->count == w->table->count && !w->table->updates_first) {
+    if (w->row->count == w->table->count && !w->table->updates_first && !w->table->is_wider) {
         put_insert(w, ") OVERRIDING SYSTEM VALUE VALUES (", ")");
     } else {
         put(w, "WITH leat_found AS (");
@@ -128,8 +173,8 @@ static void put_merge(struct writing *w)
                    " ' || count(*))::integer FROM leat_found HAVING count(*) = 0");
             return;
         }
-        put_insert(w, ") OVERRIDING SYSTEM VALUE SELECT ",
-                   " WHERE NOT EXISTS (SELECT FROM leat_found)");
+        put_insert(w, ") OVERRIDING SYSTEM VALUE SELECT ", "");
+        put_unless_found(w);
     }
     if (w->table->updates_first) {
         return;
@@ -143,11 +188,12 @@ static void put_merge(struct writing *w)
 const char *upsert_text(const struct upsert_table *table, leat_context *ctx,
                         const struct upsert_row *row, enum upsert_form form)
 {
-    /* A name is written at most five times, and each of its bytes twice. */
-    size_t size = 2 * strlen(table->name) + 256;
+    /* A name is written at most six times, and each of its bytes twice. */
+    size_t size = 3 * strlen(table->name) + 512;
     for (size_t i = 0; i < row->count; i++) {
         const struct upsert_column *column = &table->columns[row->columns[i]];
-        size += 10 * strlen(column->name) + (column->cast == NULL ? 0 : strlen(column->cast)) + 256;
+        size +=
+            12 * strlen(column->name) + (column->cast == NULL ? 0 : 2 * strlen(column->cast)) + 256;
     }
     char *text = leat_scratch(ctx, size);
     struct writing w = {table, row, text};
@@ -161,11 +207,17 @@ const char *upsert_text(const struct upsert_table *table, leat_context *ctx,
         put_update(&w);
         break;
     case UPSERT_INSERT:
-        put_insert(&w, ") VALUES (", ")");
+        put_plain_insert(&w);
         break;
     case UPSERT_MERGE:
         put_merge(&w);
         break;
     }
     return text;
+}
+
+bool upsert_repeats(const struct upsert_table *table, size_t column, enum upsert_form form)
+{
+    return form == UPSERT_INSERT ? table->is_wider && table->columns[column].in_row_key
+                                 : table->columns[column].merges;
 }

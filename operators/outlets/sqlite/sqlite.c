@@ -385,6 +385,10 @@ static leat_status write_row(struct outlet *outlet, leat_context *ctx, const lea
     if (code == SQLITE_NOTFOUND && row.lacking != NULL) {
         return leat_fail(ctx, LEAT_ERR_RECORD, "%s", row.lacking);
     }
+    if (code == SQLITE_OK && !row.deleted && outlet->target.table.is_wider &&
+        sqlite3_changes(outlet->connection) == 0) {
+        return primary_key_refuse_wider(&outlet->target.table, ctx, false);
+    }
     if (code == SQLITE_RANGE) {
         return LEAT_ERR_RECORD;
     }

@@ -45,7 +45,6 @@ int table_describe(struct table *target, sqlite3 *connection, leat_context *ctx)
         table->columns[table->count++] =
             (struct upsert_column){.name = text_of(ctx, asking, INFO_NAME),
                                    .key = sqlite3_column_int(asking, INFO_KEY) > 0,
-                                   .leads = sqlite3_column_int(asking, INFO_KEY) == 1,
                                    .generated = sqlite3_column_int(asking, INFO_HIDDEN) > 0,
                                    .verbatim = true,
                                    .binary = strcasestr(type, "BLOB") != NULL};
