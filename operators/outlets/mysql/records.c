@@ -346,7 +346,7 @@ static leat_status write_row(struct records *records, struct session *session, l
     int slot = SESSION_UPSERT + UPSERT_INSERT;
     if (status == LEAT_OK && records->table.is_wider &&
         mysql_stmt_affected_rows(session->statements[slot]) == 0) {
-        return primary_key_refuse_wider(&records->table, ctx, false);
+        return upsert_refuse_wider(&records->table, ctx, false);
     }
     if (status == LEAT_ERR_RECORD && session_error(session, slot) == DUPLICATE &&
         strstr(mysql_stmt_error(session->statements[slot]), "PRIMARY'") != NULL) {

@@ -3,7 +3,6 @@
 
 #include "base/try.h"
 #include "inference.h"
-#include "outlets/sql/primary_key.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -198,7 +197,7 @@ leat_status commands_blame(const struct commands *commands, const struct session
     }
     if (commands->table.is_wider && session_failed_with(session, "22P02") &&
         strstr(PQresultErrorMessage(session->failure), UPSERT_OTHER_ROW) != NULL) {
-        return primary_key_refuse_wider(&commands->table, ctx, false);
+        return upsert_refuse_wider(&commands->table, ctx, false);
     }
     const char *constraint = PQresultErrorField(session->failure, PG_DIAG_CONSTRAINT_NAME);
     if (command->query == NULL && answer == LEAT_ERR_RECORD &&

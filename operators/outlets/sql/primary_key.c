@@ -9,6 +9,8 @@
 #include <string.h>
 #include <strings.h>
 
+enum { ADVICE_SIZE = 512 };
+
 static struct upsert_column *find_column(const struct upsert_table *table, const char *name)
 {
     for (size_t i = 0; i < table->count; i++) {
@@ -72,7 +74,6 @@ static struct leat_words spell_input_key(const struct upsert_table *table)
 /* Words the fix that gives the records the table's primary key. */
 static const char *advise_key(const struct upsert_table *table, leat_context *ctx)
 {
-    enum { ADVICE_SIZE = 512 };
     char *text = leat_scratch(ctx, ADVICE_SIZE);
     if (leat_wording(ctx) != NULL) {
         (void)snprintf(text, ADVICE_SIZE,
@@ -105,23 +106,19 @@ static leat_status refuse(const struct upsert_table *table, leat_context *ctx)
                           "write same_key = true in that WITH instead"));
 }
 
-leat_status primary_key_refuse_wider(const struct upsert_table *table, leat_context *ctx,
-                                     bool is_tombstone)
+static const char *advise_wider(const struct upsert_table *table, leat_context *ctx)
 {
     /* A job in SQL remembers rows only for a sink that has no PRIMARY KEY. */
     char keyed[256];
     (void)snprintf(keyed, sizeof keyed, "%s_keyed", leat_node(ctx));
     bool may_remember = leat_wording(ctx) != NULL && !table->input.shares_table &&
                         strcmp(table->input.from, keyed) != 0;
-    return leat_fail(
-        ctx, LEAT_ERR_RECORD, "the primary key of %s has more columns than (%.60s), and %s. %s%s",
-        table->name, spell_input_key(table).text,
-        is_tombstone ? "a tombstone lacks them"
-                     : "a stored row differs only in those: a former row, or another writer's",
-        advise_key(table, ctx),
-        may_remember ? ". If nobody else writes rows with the same keys, same_key = true in that "
-                       "WITH goes on without a reset"
-                     : "");
+    char *text = leat_scratch(ctx, ADVICE_SIZE);
+    (void)snprintf(text, ADVICE_SIZE, "%s%s", advise_key(table, ctx),
+                   may_remember ? ". If nobody else writes rows with the same keys, same_key = "
+                                  "true in that WITH goes on without a reset"
+                                : "");
+    return text;
 }
 
 /* ---- The comparison ---- */
@@ -195,7 +192,9 @@ leat_status primary_key_check(struct upsert_table *table, leat_context *ctx)
     for (size_t i = 0; i < table->count; i++) {
         table->updates_first |= table->columns[i].merges;
     }
-    return fits(table) || table->input.only_reads
-               ? LEAT_OK
-               : leat_sink_setting_status(ctx, refuse(table, ctx));
+    if (!fits(table) && !table->input.only_reads) {
+        return leat_sink_setting_status(ctx, refuse(table, ctx));
+    }
+    table->wider_advice = table->is_wider ? advise_wider(table, ctx) : NULL;
+    return LEAT_OK;
 }

@@ -17,8 +17,5 @@
 /** Call it whenever the columns were read. It refuses a table whose primary key is missing or does
  *  not fit. */
 leat_status primary_key_check(struct upsert_table *table, leat_context *ctx);
-/** Fails a tombstone, or a new row whose row key another row has, in a table that `is_wider`. */
-leat_status primary_key_refuse_wider(const struct upsert_table *table, leat_context *ctx,
-                                     bool is_tombstone);
 
 #endif

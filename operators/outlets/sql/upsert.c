@@ -5,7 +5,6 @@
 #include "base/unchanged.h"
 #include "outlets/sql/changes.h"
 #include "outlets/sql/ignored.h"
-#include "outlets/sql/primary_key.h"
 #include "record/base64.h"
 #include "record/bytes.h"
 #include "record/extensions/replaced_rows.h"
@@ -313,6 +312,17 @@ leat_status upsert_refuse_duplicate(const struct upsert_table *table, leat_conte
     return leat_fail(ctx, LEAT_ERR_RECORD, "%s", why);
 }
 
+leat_status upsert_refuse_wider(const struct upsert_table *table, leat_context *ctx,
+                                bool is_tombstone)
+{
+    return leat_fail(
+        ctx, LEAT_ERR_RECORD, "the primary key of %s has more columns than the %s, and %s. %s",
+        table->name, leat_words_either(ctx, "input's key", "key of the view"),
+        is_tombstone ? "a tombstone lacks them"
+                     : "a stored row differs only in those: a former row, or another writer's",
+        table->wider_advice);
+}
+
 /* The usual cases need no second reading of the key: it is the one column's value, or an object
    with whose members the value begins. */
 static bool agrees_plainly(const leat_record *record, const struct upsert_row *row)
@@ -382,7 +392,7 @@ static leat_status bind_keys(struct upsert_table *table, leat_context *ctx,
                                        : from_key(table, ctx, record, key, i);
         if (value.kind == QUERY_NULL && row->deleted && table->is_wider &&
             !table->columns[i].in_row_key) {
-            return primary_key_refuse_wider(table, ctx, true);
+            return upsert_refuse_wider(table, ctx, true);
         }
         if (value.kind == QUERY_NULL) {
             return leat_fail(ctx, LEAT_ERR_RECORD,

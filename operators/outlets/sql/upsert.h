@@ -50,6 +50,7 @@ struct upsert_table {
     bool may_use_row_key; /* The columns `in_row_key` find a row whose primary key is not known. */
     /* The primary key has columns beyond the row key, and no record tells their former values. */
     bool is_wider;
+    const char *wider_advice; /* It then says how to tell them, and is scratch memory. */
     struct keys_seen seen;
 };
 
@@ -97,6 +98,9 @@ bool upsert_repeats(const struct upsert_table *table, size_t column, enum upsert
  *  `why` is the database's text. */
 leat_status upsert_refuse_duplicate(const struct upsert_table *table, leat_context *ctx,
                                     const char *why);
+/** Fails a tombstone, or a new row whose row key another row has, in a table that `is_wider`. */
+leat_status upsert_refuse_wider(const struct upsert_table *table, leat_context *ctx,
+                                bool is_tombstone);
 /** Turns the base64 of a string into its bytes. False: the value is something else. */
 bool upsert_decode(leat_context *ctx, struct query_value *value);
 

@@ -387,7 +387,7 @@ static leat_status write_row(struct outlet *outlet, leat_context *ctx, const lea
     }
     if (code == SQLITE_OK && !row.deleted && outlet->target.table.is_wider &&
         sqlite3_changes(outlet->connection) == 0) {
-        return primary_key_refuse_wider(&outlet->target.table, ctx, false);
+        return upsert_refuse_wider(&outlet->target.table, ctx, false);
     }
     if (code == SQLITE_RANGE) {
         return LEAT_ERR_RECORD;
