@@ -3,7 +3,7 @@
 # The formats that `produce` reads. The fuzz targets link them too.
 find_package(ZLIB REQUIRED)
 leat_room(input
-    SOURCES input/csv.c input/csv_columns.c input/csv_layout.c input/csv_names.c input/csv_numerals.c input/csv_survey.c
+    SOURCES input/csv.c input/csv_columns.c input/csv_layout.c input/csv_names.c input/csv_numerals.c input/csv_survey.c input/csv_totals.c
         input/lines.c input/objects.c input/reader.c
         input/stream.c json_text.c topics/record_format.c text.c
     LINK leat_codec leat_json leat_base Jansson::Jansson ZLIB::ZLIB)

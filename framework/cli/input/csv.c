@@ -9,6 +9,7 @@
 #include "cli/input/csv_columns.h"
 #include "cli/input/csv_layout.h"
 #include "cli/input/csv_names.h"
+#include "cli/input/csv_totals.h"
 #include "leat/json.h"
 #include "record/utf8.h"
 
@@ -30,6 +31,8 @@ struct csv {
     struct csv_survey *survey, own_survey;
     uint64_t surveyed_rows, surveyed_size;
     struct csv_row row; /* the latest */
+    struct csv_totals totals;
+    uint64_t last_line; /* of the latest row, or 0 if that is no record */
     bool is_skipped, has_doubt, has_given_row;
     bool differs_from_untyped; /* The latest object may, so csv_untyped must make its own. */
     struct error doubt;
@@ -65,6 +68,7 @@ void csv_destroy(struct csv *csv)
     free(csv->own_survey.columns);
     csv_columns_finish(&csv->columns);
     csv_rows_destroy(csv->rows);
+    csv_totals_finish(&csv->totals);
     buffer_finish(&csv->header);
     buffer_finish(&csv->object);
     buffer_finish(&csv->untyped);
@@ -197,9 +201,13 @@ static void append_untyped(struct csv *csv, size_t index)
     }
 }
 
-/* Both are hints: the cells are passed on as they are written. */
+/* These are hints: the cells are passed on as they are written. */
 static void warn_at_end(const struct csv *csv)
 {
+    if (csv->options.choices.total == TOTAL_SKIP && csv->last_line != 0) {
+        warn(csv, csv->last_line, "%s",
+             "--total skip keeps the last row, since its numbers are not the sums of those above");
+    }
     for (size_t i = 0; i < csv->columns.count; i++) {
         const struct column *column = &csv->columns.items[i];
         const struct column_survey *survey = &csv->survey->columns[i];
@@ -364,6 +372,13 @@ static enum status check_cells(const struct csv *csv, struct error *error)
                           "expects yes, no, or all names as in a,b,c",
                           row->count, csv->columns.items[0].name);
     }
+    if (row->count > 1 && row->count < csv->columns.count) {
+        return line_error(error, row->line,
+                          "the row has %zu cells, but %s has %zu; if the last ones are empty, end "
+                          "the row with a %s for each of them",
+                          row->count, has_own_header(csv) ? "the header" : "--header",
+                          csv->columns.count, csv_separator_name(csv->layout.separator).text);
+    }
     if (row->count != csv->columns.count) {
         return line_error(error, row->line,
                           "the row has %zu cell%s, but %s has %zu; the separator is %s "
@@ -463,7 +478,7 @@ static enum status find_end_of_table(const struct csv *csv, struct window rest)
     enum status status = STATUS_OK;
     do {
         status = csv_rows_next(rows, &rest, &row, &(struct error){0});
-    } while (status == STATUS_OK && row.filled <= 1);
+    } while (status == STATUS_OK && row.filled <= (csv->columns.count > 1));
     bool ends = status == STATUS_NOT_FOUND || (status == STATUS_OK && repeats_header(csv, &row));
     csv_rows_destroy(rows);
     return ends ? STATUS_OK : status == STATUS_RETRY && !is_full ? STATUS_RETRY : STATUS_NOT_FOUND;
@@ -481,19 +496,30 @@ static void put_back(struct window *window, const struct csv_row *row)
 static enum status find_role(struct csv *csv, struct window *window)
 {
     const struct csv_row *row = &csv->row;
+    const enum csv_total choice = csv->options.choices.total;
     csv->is_skipped = repeats_header(csv, row);
     csv->is_part_padded = csv->is_skipped ? is_padded(row) : csv->is_part_padded;
-    if (csv->is_skipped || csv->options.choices.total == TOTAL_KEEP || csv->columns.count == 1 ||
-        !csv_looks_like_total(row)) {
+    if (csv->is_skipped || choice == TOTAL_KEEP) {
+        csv_totals_finish(&csv->totals);
         return STATUS_OK;
     }
-    enum status status = find_end_of_table(csv, *window);
+    enum total_verdict verdict = csv_totals_judge(&csv->totals, row, choice == TOTAL_SKIP);
+    verdict = csv->columns.count > 1 && csv_looks_like_total(row) ? TOTAL_LIKELY : verdict;
+    enum status status =
+        verdict == TOTAL_UNLIKELY ? STATUS_NOT_FOUND : find_end_of_table(csv, *window);
     if (status == STATUS_RETRY) {
         put_back(window, row);
         return status;
     }
-    csv->is_skipped = status == STATUS_OK;
-    if (csv->is_skipped && csv->options.choices.total == TOTAL_UNKNOWN) {
+    csv_totals_add(&csv->totals, row);
+    csv->is_skipped = status == STATUS_OK && verdict == TOTAL_LIKELY;
+    csv->last_line = csv->is_skipped ? 0 : row->line;
+    if (status == STATUS_OK && verdict == TOTAL_DISPUTED) {
+        doubt(csv, row->line,
+              "the last row \"%s\" looks like a total, but does not have the sums of the rows "
+              "above; remove it, or give --total keep if it is data",
+              leat_utf8_excerpt(row->text, row->size).text);
+    } else if (csv->is_skipped && choice == TOTAL_UNKNOWN) {
         doubt(
             csv, row->line,
             "the last row \"%s\" looks like a total; give --total skip to leave it out, or --total "

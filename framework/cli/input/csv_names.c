@@ -67,14 +67,36 @@ bool csv_looks_like_data(const struct csv_row *row)
     return false;
 }
 
-bool csv_looks_like_total(const struct csv_row *row)
+static struct bytes label_of(const struct csv_row *row)
 {
-    static const char *const words[] = {"total", "totals", "grand total", "sum",
-                                        "summe", "gesamt", "gesamtsumme"};
     struct bytes cell = {0};
     for (size_t i = 0; i < row->filled && cell.size == 0; i++) {
         cell = csv_cell_trimmed(row, i);
     }
+    return cell;
+}
+
+bool csv_mentions_total(const struct csv_row *row)
+{
+    static const char *const stems[] = {"total", "sum", "gesamt"};
+    const struct bytes label = label_of(row);
+    for (size_t i = 0; i < sizeof stems / sizeof *stems; i++) {
+        size_t size = strlen(stems[i]);
+        for (size_t at = 0; at + size <= label.size; at++) {
+            const char *part = (const char *)label.data + at;
+            if ((*part | ' ') == *stems[i] && csv_is_word((struct bytes){part, size}, stems[i])) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+bool csv_looks_like_total(const struct csv_row *row)
+{
+    static const char *const words[] = {"total", "totals", "grand total", "sum",
+                                        "summe", "gesamt", "gesamtsumme"};
+    struct bytes cell = label_of(row);
     if (cell.size == 0 || !ascii_is_letter(*(const char *)cell.data)) {
         return false;
     }

@@ -11,6 +11,8 @@ bool csv_looks_like_data(const struct csv_row *row);
 bool csv_is_year(struct bytes text);
 /** Whether the first filled cell of the row is a word such as "Total". */
 bool csv_looks_like_total(const struct csv_row *row);
+/** Whether a part of the first filled cell is such a word, as in "Subtotal" and "Summer". */
+bool csv_mentions_total(const struct csv_row *row);
 /** Returns a text that is equal for names that differ only in case, blanks, dashes and underscores.
  *  Free it. */
 char *csv_fold_name(const char *name);

@@ -24,8 +24,9 @@
          "(default: by the cells of each column)",                                                 \
          NULL},                                                                                    \
         {"header", "NAMES",                                                                        \
-         "of csv: yes if the first row is the header; else the names, as in a,b,c, or no for the " \
-         "declared columns",                                                                       \
+         "of csv: yes if the first row is the header; else it is data, with the names as in "      \
+         "a,b,c, "                                                                                 \
+         "or no for the declared columns",                                                         \
          NULL},                                                                                    \
         {"total", "ACTION", "of csv: what becomes of a last row that looks like a total",          \
          "skip,keep"},                                                                             \

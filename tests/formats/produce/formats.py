@@ -153,7 +153,25 @@ class Csv(Case):
             self.refuses("t.csv", "a,b\n1,x\n2.5,ü\n" + total, ["looks like a total", "--total"])
             self.reads("t.csv", f"a,b\n1,x\n{total}a,b\n2.5,ü\n{total}", TABLE, "--total", "skip")
         self.reads("t.csv", "a,b\nsum,1\n", ['{"a":"sum","b":1}'], "--total", "keep")
-        self.reads("t.csv", "a,b\nsum,1\nmax,2\n", ['{"a":"sum","b":1}', '{"a":"max","b":2}'], "--total", "skip")
+        self.reads("t.csv", "a,b\nsum,1\nmax,2\n", ['{"a":"sum","b":1}', '{"a":"max","b":2}'], "--total", "skip",
+                   warns=["line 3: --total skip keeps the last row"])
+
+    def test_a_total_is_known_by_its_sums(self):
+        rows = ['{"a":"x","b":1200.50}', '{"a":"y","b":3.25}']
+        for last in ("Gesamtergebnis;1.203,75", "Yhteensä;1203,75", ";1.203,75", "Razem;1.203,76"):
+            self.refuses("t.csv", f"a;b\nx;1.200,50\ny;3,25\n{last}\n", ["line 4", "--total skip"])
+            self.reads("t.csv", f"a;b\nx;1.200,50\ny;3,25\n{last}\n" * 2, rows * 2, "--total", "skip")
+        for text in ("a,b\nx,1\ny,2\nTOTAL (EUR),3", "a,b\nx,1\ny,2\n,3", "a,b\nx,$1.25\ny,$-7\nz,$-5.75", "a\n17\n120\n137"):
+            self.refuses("t.csv", text, ["line 4", "--total skip"])
+        self.reads("t.csv", "a,b\nx,1\ny,2\nRazem,3\n", ['{"a":"x","b":1}', '{"a":"y","b":2}'], "--total", "skip")
+        self.refuses("t.csv", "a,b\nx,1\ny,2\nSumme 2024,9\n", ["does not have the sums", "--total keep"], "--total", "skip")
+
+    def test_a_sum_by_chance_is_data(self):
+        for numbers in ((1, 2, 3), (0, 0, 0, 0, 0, 0), (125, 250, 375), (0, 0, 1234, 1234), (1, -1, 1, -1, 1, 1, 2), (17, 120, 137, 5)):
+            self.reads("t.csv", "a,b\n" + "".join(f"x,{n}\n" for n in numbers), [f'{{"a":"x","b":{n}}}' for n in numbers])
+
+    def test_a_short_row_is_told_to_end_with_separators(self):
+        self.refuses("t.csv", "a,b,c\nx,y,z\nx,y\n", ["line 3", "end the row with a ',' for each"])
 
     def test_a_file_without_a_header(self):
         for first in ("1,x", "x,5", "x;y;1,5", "x,2024-05-01", "x,00501", "x,2024"):
