@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Gaps: the columns that a row lacks because they are large and unchanged (base/unchanged.h). A
- * member that is such a field alone stays a gap in the result. Any other use fails the record when
+ * member that is such a field, or its cast, stays a gap in the result. Any other use fails the record when
  * the field is read.
  */
 #include "base/unchanged.h"
@@ -59,7 +59,7 @@ const char *gaps_explain_paths(struct database *database, int field)
 
 bool gaps_omit(const struct statement *statement, int column)
 {
-    leat_json_kind kind = entry_of(statement->database, statement->columns[column].field).kind;
+    leat_json_kind kind = entry_of(statement->database, statement->columns[column].copied).kind;
     return kind == LEAT_JSON_TRUE || kind == LEAT_JSON_FALSE;
 }
 
@@ -70,7 +70,7 @@ leat_bytes gaps_note(const struct statement *statement)
     for (int i = 0; i < statement->column_count; i++) {
         const struct result_column *column = &statement->columns[i];
         leat_json_field entry = column->role == COLUMN_MEMBER
-                                    ? entry_of(statement->database, column->field)
+                                    ? entry_of(statement->database, column->copied)
                                     : (leat_json_field){0};
         if (entry.kind == LEAT_JSON_ABSENT) {
             continue;

@@ -29,6 +29,7 @@ struct result_column {
     const char *name;  /* This is the name of the field or header. */
     leat_bytes before; /* This stands before a field's value: `,"name":`. */
     int field;         /* This is the field that the column is alone, or -1. */
+    int copied;        /* The same, but the column may also be a cast of the field. */
     bool is_boxed;     /* SQLite gives its value in a box. */
     enum carries carries;
     unsigned key_forms; /* See checks_form_of_key. */

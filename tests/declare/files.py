@@ -93,6 +93,10 @@ class Files(harness.TestCase):
         statement = self.job.execute("declare", "-", "--format", "csv", given="Ort;Preis\nUlm;12,5\nJena;3,25\n").stdout
         self.assertEqual(columns_of(statement)[0], {"Ort": "TEXT", "Preis": "DECIMAL(18, 2)"})
 
+    def test_an_amount_with_a_currency_is_not_told_to_give_its_decimal_sign(self):
+        comment = columns_of(self.declare("a.csv", "shop;sum\nUlm;1.200,50 €\nJena;3,25 €\n", "--decimal", "comma"))[1]["sum"]
+        self.assertEqual(comment, 'may be numbers, but "1.200,50 €" is not written as one')
+
     def test_all_samples_of_a_column_decide_its_decimal_sign(self):
         text = "shop;known;open\nUlm;1.300;1.300\nJena;12,5;7\n"
         statement = self.declare("a.csv", text)

@@ -170,6 +170,13 @@ class Topics(harness.TestCase):
         for name, doubt in {"total": "base64", "born": "'days'", "placed": "'us'"}.items():
             self.assertIn(doubt, comments[name])
 
+    def test_a_large_value_that_debezium_left_out_gets_a_comment(self):
+        self.fill([{"key": {"id": 1}, "value": event(operation, {"id": 1, "bio": bio})}
+                   for operation, bio in (("c", "so long"), ("u", "__debezium_unavailable_value"))])
+        types, comments = columns_of(self.declare())
+        self.assertEqual(types, {"id": "BIGINT", "bio": "TEXT"})
+        self.assertIn("REPLICA IDENTITY FULL", comments["bio"])
+
     def test_a_key_is_declared_only_where_it_is_known(self):
         rows = [{"id": "a", "n": 1, "same": 1}, {"id": "b", "n": 2, "same": 2}]
         for number, (policy, keys, text) in enumerate([

@@ -86,6 +86,24 @@ static enum status state_json_schema(struct decoder *decoder, const leat_record 
 
 /* ---- Decoding ---- */
 
+static void note_gaps(const leat_record *record, struct shape *row)
+{
+    for (uint32_t i = 0; i < record->header_count; i++) {
+        const leat_bytes note = record->headers[i].value;
+        leat_json_field name;
+        leat_json_field entry;
+        bool is_note = strcmp(record->headers[i].name, "leat.unchanged") == 0 &&
+                       leat_json_check(note, &entry, &(size_t){0}) == NULL &&
+                       entry.kind == LEAT_JSON_OBJECT;
+        for (size_t at = 0; is_note && leat_json_next(note, &at, &name, &entry);) {
+            struct shape *column = shape_field(row, &name);
+            if (column != NULL) {
+                column->has_gaps = true;
+            }
+        }
+    }
+}
+
 enum status decoder_read(struct decoder *decoder, const struct spooled_record *sample,
                          struct shape *shape, leat_bytes *data, struct error *error)
 {
@@ -106,6 +124,9 @@ enum status decoder_read(struct decoder *decoder, const struct spooled_record *s
     *data = data_of(decoder, &record);
     if (shape != NULL && codec_describe_new(decoder->codec, &decoder->schema)) {
         stated_add(shape, schema_of(decoder), decoder->options.unwrap);
+    }
+    if (shape != NULL && decoder->options.unwrap) {
+        note_gaps(&record, shape);
     }
     return STATUS_OK;
 }

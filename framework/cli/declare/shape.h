@@ -28,6 +28,7 @@ struct shape {
     struct column_type stated;
     const char *stated_remark;
 
+    bool has_gaps;    /* Debezium has left it out of an update. */
     uint64_t present; /* This counts nulls too. */
     uint64_t booleans, objects, arrays;
     struct numbers numbers;

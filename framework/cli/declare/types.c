@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cli/declare/types.h"
 
+#include "cli/input/csv_numerals.h"
 #include "record/ascii.h"
 
 #include <math.h>
@@ -130,7 +131,8 @@ static void remark_on_texts(struct shape *shape, const struct choice *choice)
         remark(shape, "has numbers in quotes, which a numeric type would read too");
     } else if (texts->padded + texts->plain + texts->formatted == texts->count) {
         remark(shape, "may be numbers, but \"%s\" is not written as one%s", example,
-               choice->context.are_cells && strpbrk(example, ",.") != NULL
+               choice->context.are_cells && strpbrk(example, ",.") != NULL &&
+                       numeral_of(bytes_of(example)) != NUMERAL_NONE
                    ? "; for a decimal comma, give --decimal comma, and for commas between "
                      "thousands --decimal point"
                    : "");
@@ -354,6 +356,10 @@ void types_choose(struct shape *row, struct type_context context)
         choose(row->fields[i], &(struct choice){context});
         if (row->fields[i]->present == 0 && row->objects > 0) {
             remark(row->fields[i], "no sample has this field");
+        }
+        if (row->fields[i]->has_gaps) {
+            remark(row->fields[i], "some updates lack it (TOAST), so a query can only copy it to "
+                                   "an upsert; set REPLICA IDENTITY FULL on the source table");
         }
     }
 }

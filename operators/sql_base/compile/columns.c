@@ -89,6 +89,9 @@ static struct result_column read_column(struct tree *tree, const struct tree_col
         .name = column->name,
         .field = is_field_alone(column) && !expression->as_bytes ? expression->field : -1,
         .site = {tree->label, column->result->text}};
+    bool is_cast = column->table == NULL && expression != NULL && expression->type == NODE_CAST &&
+                   expression->children[0]->type == NODE_FIELD;
+    made.copied = is_cast ? expression->children[0]->field : made.field;
     if (column->table == NULL && column->result->is_star) {
         made.role = COLUMN_SPREAD;
     } else if (!is_named_by_path && strcasecmp(made.name, HEADER) == 0) {

@@ -141,8 +141,9 @@ static void find_paths(struct statement *statement, const struct node *document)
 static bool is_passed_on(const struct statement *statement, const struct node *field)
 {
     for (int i = 0; !statement->names_key && i < statement->column_count; i++) {
-        if (statement->columns[i].role == COLUMN_MEMBER && statement->columns[i].field >= 0 &&
-            statement->tree->select->columns.items[i].expression == field) {
+        const struct node *copy = statement->columns[i].field >= 0 ? field : field->parent;
+        if (statement->columns[i].role == COLUMN_MEMBER && statement->columns[i].copied >= 0 &&
+            statement->tree->select->columns.items[i].expression == copy) {
             return true;
         }
     }
