@@ -144,6 +144,14 @@ size_t input_size(const struct input *input)
     return is_gathering(input) ? 0 : input->queue.size;
 }
 
+/* The workers may wait until these are written (engine/setup/sink_order.h). */
+static bool has_earlier_results(const struct input *input)
+{
+    int32_t partition = input->position.partition;
+    return partition < input->sink->earlier_count &&
+           offset_at(input, 0) < input->sink->earlier_ends[partition];
+}
+
 int64_t input_due_us(const struct input *input, bool ending)
 {
     const struct config_sink *config = input->sink->config;
@@ -157,7 +165,8 @@ int64_t input_due_us(const struct input *input, bool ending)
     }
     bool full = open || input->queue.count >= (size_t)config->commit.records ||
                 input->queue.size >= (size_t)config->commit.size || input->failed != SIZE_MAX ||
-                input->queue.count >= input->limit || (ending && input->end >= 0);
+                input->queue.count >= input->limit ||
+                (input->end >= 0 && (ending || has_earlier_results(input)));
     return full ? INT64_MIN : input->since_us + config->commit.interval_ms * 1000;
 }
 
