@@ -52,6 +52,11 @@ class Directory(Case):
         time = datetime.datetime.fromisoformat("2024-05-01T10:00:00.123456Z")
         self.assert_rows([{"a": time, "b": time, "c": "7", "d": True}])
 
+    def test_a_time_without_an_offset_is_in_the_zone_of_the_job(self):
+        self.write(["a timestamp"], {"time_zone": "Europe/Berlin"})
+        self.load([{"a": "2024-05-01T12:00:00"}])
+        self.assert_rows([{"a": datetime.datetime.fromisoformat("2024-05-01T10:00:00Z")}])
+
     def test_a_text_takes_json_and_a_number_takes_a_boolean(self):
         self.write(["a text", "b long", "c double", "d decimal(3,1)"])
         self.load([{"a": {"x": [1]}, "b": True, "c": False, "d": True}])

@@ -2,6 +2,8 @@
 /* A conversion returns NULL if the value fits. Otherwise it returns the end of the message. */
 #include "outlets/files/parquet/cell.h"
 
+#include "record/extensions/time_zone.h"
+#include "record/extensions/wording.h"
 #include "record/time/time_date.h"
 #include "record/utf8.h"
 
@@ -147,7 +149,8 @@ static const char *number_to_us(const struct column *column, leat_bytes text, in
     return exact ? NULL : "; it would lose digits, so round it in \"select\"";
 }
 
-static const char *text_to_us(const struct column *column, leat_bytes text, int64_t *us)
+static const char *text_to_us(leat_context *ctx, const struct column *column, leat_bytes text,
+                              int64_t *us)
 {
     static const char form[] = "; expected ISO 8601, as in 2024-05-01 or 2024-05-01T12:00:00Z";
     struct date date;
@@ -161,11 +164,13 @@ static const char *text_to_us(const struct column *column, leat_bytes text, int6
         date.offset_s = 0;
     }
     int64_t ms = 0;
-    leat_time_result result = leat_date_instant(&date, NULL, &ms);
+    leat_time_result result =
+        leat_date_instant(&date, date.has_offset ? NULL : leat_time_zone(ctx).rules, &ms);
     if (result != LEAT_TIME_DATE) {
-        return result == LEAT_TIME_NEEDS_ZONE ? "; it needs a zone, so if it is UTC, write "
-                                                "CAST(NAME AS TIMESTAMPTZ) in \"select\""
-                                              : form;
+        return result == LEAT_TIME_NEEDS_ZONE
+                   ? "; it needs a zone, so give the job a time_zone, or if it is UTC, write "
+                     "CAST(NAME AS TIMESTAMPTZ) in \"select\""
+                   : form;
     }
     *us = ms * 1000 + date.us % 1000;
     return date.finer_than_us ? "; it has digits below a microsecond, which CAST(NAME AS "
@@ -180,7 +185,7 @@ static const char *to_time(leat_context *ctx, const struct column *column,
     if (field->kind == LEAT_JSON_NUMBER) {
         wrong = number_to_us(column, field->text, time);
     } else if (field->kind == LEAT_JSON_STRING) {
-        wrong = text_to_us(column, leat_json_bytes(ctx, field), time);
+        wrong = text_to_us(ctx, column, leat_json_bytes(ctx, field), time);
     }
     if (wrong != NULL || column->type == COLUMN_TIMESTAMP) {
         return wrong;
@@ -240,6 +245,11 @@ leat_status cell_convert(leat_context *ctx, const struct column *column,
         return LEAT_OK;
     }
     leat_bytes json = json_of(field);
-    return leat_fail(ctx, LEAT_ERR_RECORD, "column \"%s\": %s does not fit %s%s", column->name,
-                     leat_utf8_excerpt(json.data, json.size).text, column->type_text, wrong);
+    /* A job in SQL has a view in the place of that key. */
+    static const char key[] = "\"select\"";
+    const char *place = leat_wording(ctx) == NULL ? NULL : strstr(wrong, key);
+    return leat_fail(ctx, LEAT_ERR_RECORD, "column \"%s\": %s does not fit %s%.*s%s%s",
+                     column->name, leat_utf8_excerpt(json.data, json.size).text, column->type_text,
+                     (int)(place == NULL ? strlen(wrong) : (size_t)(place - wrong)), wrong,
+                     place == NULL ? "" : "the view", place == NULL ? "" : place + strlen(key));
 }
