@@ -120,6 +120,7 @@ static enum status check_sink(const struct program *program, size_t index, json_
     options.unchecked = note_unchecked;
     options.opaque = unchecked;
     options.input.only_reads = false;
+    options.input.checks_fields = true;
     struct outlet *outlet = NULL;
     struct error why;
     enum status status = outlet_open(&options, &outlet, &why);

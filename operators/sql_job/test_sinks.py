@@ -87,6 +87,37 @@ class Sinks(harness.TestCase):
         self.assertEqual(self.table_after(KEYED_SOURCE, "SELECT k, x FROM s", first, second, clause="PRIMARY KEY (k)"),
                          [("a", 2), ("b", 1), ("c", 4)])
 
+    def test_a_copied_column_that_debezium_left_out_keeps_its_value(self):
+        def event(operation, k, x):
+            return {"k": k}, {"op": operation, "before": None, "after": {"k": k, "x": x}, "source": {}}
+        source = "(k INT PRIMARY KEY, x TEXT) WITH (format.unwrap = 'debezium')"
+        events = [event("c", 1, "long"), event("u", 1, "__debezium_unavailable_value")]
+        self.assertEqual(self.table_after(source, "SELECT k, x FROM s", events), [(1, "long")])
+        self.job.write_file("job.sql", f"CREATE SOURCE s {source}; SELECT k, upper(x) AS x FROM s;")
+        self.assertIn('"x" is unavailable', self.job.call("try", code=1).stderr)
+
+    def test_check_online_refuses_a_table_that_lacks_a_column_of_the_view(self):
+        self.table_after("(k TEXT)", "SELECT k, count(*) AS x, max(k) AS extra FROM s GROUP BY k")
+        self.assertIn('t has no column for the field "extra"', self.job.call("check", "--online", code=2).stderr)
+        self.job.call("check", "--online", "--set", 'sinks.o.ignore=["extra"]')
+
+    def test_the_advice_on_same_key_names_what_must_not_change(self):
+        self.table_after("(k TEXT, x INT)", "SELECT k, x FROM s GROUP BY k, x", [], code=2)
+        self.assertIn("Only if (x) can never change", self.log)
+
+    def test_the_tasks_do_not_wait_for_the_interval_of_a_sink_after_a_reset(self):
+        def write(column):
+            self.job.write_file("job.sql", f"""CREATE SOURCE s (k INT PRIMARY KEY, t TIMESTAMP);
+                CREATE VIEW v AS SELECT k, {column} AS t FROM s; CREATE SINK o FROM v WITH (use = 'files', commit.interval = '1h',
+                params.folder = 'out', params.tombstones = 'skip', params.parquet = ARRAY['k long', 't timestamp']);""")
+        write("t")
+        self.job.create_topics("s", partitions=2)
+        self.job.produce("s", [{"key": str(k), "value": {"k": k, "t": "2024-05-01T10:00:00" if k == 0 else None}} for k in range(9)])
+        self.assertIn("AS TIMESTAMPTZ) in the view", self.job.run(code=1))
+        write("CAST(t AS TIMESTAMPTZ)")
+        self.job.call("reset", "--to", "beginning", "--execute")
+        self.assertIn("has written the earlier ones", self.job.run("--set", "sinks.o.on_error=skip", "--log-level", "info"))
+
     def test_each_run_fails_while_rows_share_a_primary_key(self):
         first = [(str(x), {"k": k, "x": x}) for x, k in ((10, "a"), (9, "a"), (3, "c"))]
         self.assertEqual(self.table_after(KEYED_SOURCE, "SELECT k, x FROM s", first, [], clause="PRIMARY KEY (K)", code=1),

@@ -33,6 +33,9 @@ struct leat_sink_input {
     bool has_old_rows; /* Each record brings the row that it replaces (replaced_rows.h). */
     bool shares_table; /* Another sink of the job has the same `upsert`. */
     bool only_reads;   /* The command writes no record, so no primary key is refused. */
+
+    struct leat_names fields; /* The plan knows of these in the records. */
+    bool checks_fields;       /* The command refuses a table that lacks one of them. */
 };
 
 static inline struct leat_sink_input leat_sink_input(leat_context *ctx)

@@ -2,6 +2,7 @@
 /* Plan fields: follows the names of fields through the job, and refuses one that cannot exist. */
 #include "base/bytes.h"
 #include "base/text_list.h"
+#include "topology/config/tree.h"
 #include "topology/plan/findings.h"
 
 #include <stdlib.h>
@@ -107,6 +108,17 @@ static void check_reads(struct planning *planning, uint32_t node, const struct n
     free(output.items);
 }
 
+/* The list lives as long as the configuration. */
+static struct leat_names keep_names(struct arena *arena, const struct names *names)
+{
+    struct leat_names kept = {config_take(arena, (names->count + 1) * sizeof(char *))};
+    while (kept.count < names->count) {
+        kept.items[kept.count] = config_format(arena, "%s", names->items[kept.count]);
+        kept.count++;
+    }
+    return kept;
+}
+
 void findings_on_fields(struct planning *planning)
 {
     const struct graph *graph = planning->graph;
@@ -125,6 +137,10 @@ void findings_on_fields(struct planning *planning)
                 }
             }
         }
+    }
+    for (uint32_t i = 0; i < graph->outlet_count; i++) {
+        struct graph_outlet *outlet = &graph->outlets[i];
+        outlet->input.fields = keep_names(graph->config->arena, &inputs[outlet->node]);
     }
     for (uint32_t i = 0; i < graph->node_count; i++) {
         free(inputs[i].items);

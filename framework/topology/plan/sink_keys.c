@@ -337,6 +337,7 @@ void findings_on_sink_keys(struct planning *planning)
         const struct way way = find_way(planning, outlet);
         outlet->input = (struct leat_sink_input){
             .ignored = sink->ignored,
+            .fields = outlet->input.fields,
             .from = sink->from.names[0],
             .bare_key = way.maker == GRAPH_NONE ? NULL : find_bare_key(planning, way.maker),
             .key = sink->row_key,

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "outlets/sql/primary_key.h"
 
+#include "outlets/sql/ignored.h"
 #include "record/extensions/sink_settings.h"
 #include "record/extensions/wording.h"
 
@@ -96,14 +97,20 @@ static const char *advise_key(const struct upsert_table *table, leat_context *ct
 
 static leat_status refuse(const struct upsert_table *table, leat_context *ctx)
 {
+    struct leat_words lacking = {""};
+    for (size_t i = 0; i < table->input.key.count; i++) {
+        if (!contains(table, (struct leat_names){&table->input.key.items[i], 1})) {
+            append(&lacking, lacking.text[0] == 0 ? "" : ", ");
+            append(&lacking, table->input.key.items[i]);
+        }
+    }
     return leat_fail(
         ctx, LEAT_ERR_FATAL,
-        "the primary key of %s lacks the %s (%.100s), so rows could be lost. %s. %s", table->name,
-        leat_words_either(ctx, "input's key", "key of the view"), spell_input_key(table).text,
-        advise_key(table, ctx),
-        leat_words_either(ctx, "If no primary key changes its row, set \"same_key\": true instead",
-                          "If no primary key ever passes from one key of the view to another, "
-                          "write same_key = true in that WITH instead"));
+        "the primary key of %s lacks the %s (%.100s), so rows could be lost. %s. Only if (%.40s) "
+        "can never change for a row, %s instead",
+        table->name, leat_words_either(ctx, "input's key", "key of the view"),
+        spell_input_key(table).text, advise_key(table, ctx), lacking.text,
+        leat_words_either(ctx, "set \"same_key\": true", "write same_key = true in that WITH"));
 }
 
 static const char *advise_wider(const struct upsert_table *table, leat_context *ctx)
@@ -191,6 +198,14 @@ leat_status primary_key_check(struct upsert_table *table, leat_context *ctx)
     }
     for (size_t i = 0; i < table->count; i++) {
         table->updates_first |= table->columns[i].merges;
+    }
+    for (size_t i = 0; table->input.checks_fields && i < table->input.fields.count; i++) {
+        const char *name = table->input.fields.items[i];
+        if (find_column(table, name) == NULL &&
+            ignored_check(ctx, table->name, (leat_bytes){name, strlen(name)},
+                          &(leat_json_field){.kind = LEAT_JSON_TRUE}) != LEAT_OK) {
+            return LEAT_ERR_FATAL;
+        }
     }
     if (!fits(table) && !table->input.only_reads) {
         return leat_sink_setting_status(ctx, refuse(table, ctx));
