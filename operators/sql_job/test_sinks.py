@@ -128,7 +128,7 @@ class Sinks(harness.TestCase):
         self.assertCountEqual(self.database.execute("SELECT * FROM t"), [("a", 10), ("c", 3)])
 
     def test_another_expression_than_the_partition_is_refused(self):
-        query = "SELECT lower(k) AS k, x FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY upper(k) ORDER BY x) AS n FROM s) WHERE n = 1"
+        query = RANKED.replace("BY k", "BY upper(k)").format("lower(k) AS k, x", "n = 1")
         self.table_after("(k TEXT, x INT)", query, [("1", {"k": "a", "x": 1})], code=2)
         self.assertIn("PRIMARY KEY (k)", self.log)
 

@@ -119,7 +119,7 @@ class Cases:
     def test_a_wider_primary_key_fails_before_a_row_is_left_behind(self):
         self.create("id int, name varchar(9), badge int, PRIMARY KEY (badge, id)")
         self.write_sql()
-        self.feed(person(1, "a", 1), person(2, "b", 1), person(1, "c", 1))
+        self.assertIn("by (id) for each new row", self.feed(person(1, "a", 1), person(2, "b", 1), person(1, "c", 1)))
         self.assertIn("same_key = true", self.feed(person(1, "c", 2), code=1))
         self.assertEqual(self.rows(), ["1|c|1", "2|b|1"])
         self.write_sql(options=", same_key = true")

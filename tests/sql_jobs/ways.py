@@ -87,7 +87,8 @@ def after_first_run(job, program, chance, is_live):
             produce(job, program, chance, partitions, span)
             time.sleep(chance.choice((0, 0.3)))
         process.terminate()
-        assert process.wait(harness.HANG_SECONDS) == 0, file.read_text()
+        code = process.wait(harness.HANG_SECONDS)
+        assert code == 0, f"exit code {code}, not 0\n{file.read_text()}"
         log += file.read_text()
     else:
         produce(job, program, chance, partitions, (START_MS - 1, math.inf))

@@ -210,6 +210,12 @@ leat_status primary_key_check(struct upsert_table *table, leat_context *ctx)
     if (!fits(table) && !table->input.only_reads) {
         return leat_sink_setting_status(ctx, refuse(table, ctx));
     }
+    if (table->is_wider && table->wider_advice == NULL && !table->input.only_reads) {
+        leat_log(ctx, LEAT_LOG_INFO,
+                 "the sink searches %s by (%s) for each new row; that is slow unless an index, or "
+                 "the primary key, begins with these columns",
+                 table->name, spell_input_key(table).text);
+    }
     table->wider_advice = table->is_wider ? advise_wider(table, ctx) : NULL;
     return LEAT_OK;
 }
