@@ -37,7 +37,8 @@ void input_clear(struct input *input);
 /** The bytes of their keys and values. 0 while an open intent waits for more of its records. */
 size_t input_size(const struct input *input);
 /** When the next batch is due: INT64_MIN if it is full, and INT64_MAX without records. With
- * `ending`, or with results of an earlier run, a partition that is read to its end counts as full. */
+ * `ending`, or with results of an earlier run, a partition that is read to its end counts
+ * as full. */
 int64_t input_due_us(const struct input *input, bool ending);
 /** Whether a batch of `input` is to be written before `other` is tried, due or not. That is so if
  * `other` keeps failing, because each failure drops the records of all inputs. An input goes first

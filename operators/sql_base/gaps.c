@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * Gaps: the columns that a row lacks because they are large and unchanged (base/unchanged.h). A
- * member that is such a field, or its cast, stays a gap in the result. Any other use fails the record when
- * the field is read.
+ * member that is such a field, or its cast, stays a gap in the result. Any other use fails the
+ * record when the field is read.
  */
 #include "base/unchanged.h"
 #include "statement.h"

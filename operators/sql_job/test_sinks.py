@@ -112,7 +112,8 @@ class Sinks(harness.TestCase):
                 params.folder = 'out', params.tombstones = 'skip', params.parquet = ARRAY['k long', 't timestamp']);""")
         write("t")
         self.job.create_topics("s", partitions=2)
-        self.job.produce("s", [{"key": str(k), "value": {"k": k, "t": "2024-05-01T10:00:00" if k == 0 else None}} for k in range(9)])
+        times = ["2024-05-01T10:00:00", *[None] * 8]
+        self.job.produce("s", [{"key": str(k), "value": {"k": k, "t": t}} for k, t in enumerate(times)])
         self.assertIn("AS TIMESTAMPTZ) in the view", self.job.run(code=1))
         write("CAST(t AS TIMESTAMPTZ)")
         self.job.call("reset", "--to", "beginning", "--execute")

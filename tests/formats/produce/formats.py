@@ -167,7 +167,8 @@ class Csv(Case):
         self.refuses("t.csv", "a,b\nx,1\ny,2\nSumme 2024,9\n", ["does not have the sums", "--total keep"], "--total", "skip")
 
     def test_a_sum_by_chance_is_data(self):
-        for numbers in ((1, 2, 3), (0, 0, 0, 0, 0, 0), (125, 250, 375), (0, 0, 1234, 1234), (1, -1, 1, -1, 1, 1, 2), (17, 120, 137, 5)):
+        for numbers in ((1, 2, 3), (0, 0, 0, 0, 0, 0), (125, 250, 375), (0, 0, 1234, 1234), (1, -1, 1, -1, 1, 1, 2),
+                        (17, 120, 137, 5)):
             self.reads("t.csv", "a,b\n" + "".join(f"x,{n}\n" for n in numbers), [f'{{"a":"x","b":{n}}}' for n in numbers])
 
     def test_a_short_row_is_told_to_end_with_separators(self):
