@@ -39,8 +39,9 @@ class SlowRun:
     def end(self, sent):
         self.process.send_signal(sent)
         self.is_slow = False
-        assert self.process.wait(harness.HANG_SECONDS) in (0, -signal.SIGKILL), self.log
+        code = self.process.wait(harness.HANG_SECONDS)
         self.reader.join()
+        assert code in (0, -signal.SIGKILL), f"exit code {code}, not 0\n{self.log}"
 
 
 @contextlib.contextmanager
