@@ -34,7 +34,8 @@ class Growth(harness.TestCase):
 
     def test_a_window_waits_for_a_new_partition(self):
         def send(partition, *seconds):
-            self.job.produce("in", [{"key": "a", "value": {}, "partition": partition, "timestamp_ms": 1000 * one} for one in seconds])
+            self.job.produce("in", [{"key": "a", "value": {}, "partition": partition, "timestamp_ms": 1000 * one}
+                                    for one in seconds])
 
         self.begin({"by": "key", "params": {"window": "tumbling", "size": "10s", "columns": ["count(*) AS n"]}})
         send(0, 1, 20)

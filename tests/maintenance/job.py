@@ -48,9 +48,9 @@ class Job(harness.Job):
         for name in "ab":
             with open(self.folder / f"{name}.log", "w") as log:
                 self.instances[name] = self.start("run", "--set", f"instance={name}", stderr=log)
-        self.producer = subprocess.Popen(["kcat", "-b", self.cluster.address, "-P", "-t", "orders", "-K:", "-Xenable.idempotence=true",
-                                          "-Xtopic.metadata.refresh.interval.ms=1000", "-E"], stdin=subprocess.PIPE, bufsize=0,
-                                         stderr=subprocess.DEVNULL)
+        options = ["-P", "-E", "-K:", "-Xenable.idempotence=true", "-Xtopic.metadata.refresh.interval.ms=1000"]
+        self.producer = subprocess.Popen(["kcat", "-b", self.cluster.address, "-t", "orders", *options],
+                                         stdin=subprocess.PIPE, bufsize=0, stderr=subprocess.DEVNULL)
         self.started.append(self.producer)
         threading.Thread(target=self.place_orders, daemon=True).start()
 
@@ -90,5 +90,6 @@ class Job(harness.Job):
         until_ms = self.newest_window_ms()
         found = self.query(f"SELECT * FROM sales WHERE window_end <= {until_ms} ORDER BY 1, 2")
         expected = self.expected_rows(until_ms)
-        expect(found == expected, f"missing: {sorted(set(expected) - set(found))[:5]}; wrong: {sorted(set(found) - set(expected))[:5]}")
+        expect(found == expected,
+               f"missing: {sorted(set(expected) - set(found))[:5]}; wrong: {sorted(set(found) - set(expected))[:5]}")
         return len(found)

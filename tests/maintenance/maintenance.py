@@ -52,7 +52,8 @@ class Events:
         self.cluster.configure("lines", "min.insync.replicas", "2")
 
     def foreign_consumer(self):
-        subprocess.run(["timeout", "20", "kcat", "-b", self.cluster.address, "-G", "shop", "lines"], capture_output=True, check=False)
+        subprocess.run(["timeout", "20", "kcat", "-b", self.cluster.address, "-G", "shop", "lines"],
+                       capture_output=True, check=False)
 
 
 EVENTS = [name for name in vars(Events) if not name.startswith("_")]

@@ -4,8 +4,8 @@
  *
  * One probe handle a process (read_uncommitted, no group, never creates a topic) asks and
  * administrates; a consumer and a producer have their own handles. Invariants: there is a probe as
- * long as the broker lives; what `lock` guards is named in handle.h; no librdkafka call is made
- * while it is held.
+ * long as the broker lives; what `lock` guards is named in handle.h; no call that waits for a
+ * broker is made while it is held.
  */
 #include "base/clock.h"
 #include "base/log.h"

@@ -450,8 +450,9 @@ static size_t count_fields(leat_bytes object)
 /* Whether the key has just the columns `in_row_key`. That of a ranking also has the rank. */
 static bool is_row_key(const struct upsert_table *table, leat_bytes key)
 {
-    size_t count =
-        is_object(key) ? count_fields(key) : leat_json_root(key).kind != LEAT_JSON_OBJECT;
+    size_t count = is_object(key)
+                       ? count_fields(key)
+                       : key.data == NULL || leat_json_root(key).kind != LEAT_JSON_OBJECT;
     return table->may_use_row_key && count == table->input.key.count;
 }
 
