@@ -86,8 +86,18 @@ void reconciler_cancel(struct reconciler *reconciler)
 
 /* ---- Offsets that Leat has not committed ---- */
 
+static bool has_read_any(const struct environment *env)
+{
+    bool has_read = false;
+    for (uint32_t t = 0; t < env->graph->topic_count; t++) {
+        has_read |= env->options.topics[t].was_read;
+    }
+    return has_read;
+}
+
 /* A task without state has no self-check. Yet with moved offsets its results would come twice, or
-   not at all. Only a job that has never run takes over the offsets of another consumer. */
+   not at all. A job takes over from another consumer if it has never run, or if no state depends
+   on the offsets and that consumer has replaced all of them. */
 enum status reconciler_check_offsets(struct reconciler *reconciler, bool started,
                                      struct error *error)
 {
@@ -104,7 +114,9 @@ enum status reconciler_check_offsets(struct reconciler *reconciler, bool started
     if (foreign == NULL || (task->stateful && begun)) {
         return STATUS_OK;
     }
-    if (begun && continue_from(reconciler, started) != CONTINUE_OFFSETS) {
+    bool feeds_state = graph_feeds_state(env->graph, task->sub_index);
+    bool needs_consent = begun && (feeds_state || started || has_read_any(env));
+    if (needs_consent && continue_from(reconciler, started) != CONTINUE_OFFSETS) {
         return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
                          "task %s: offset %" PRId64 " of topic %s partition %" PRId32
                          " was not committed by Leat, but by a tool or by another consumer in its "
@@ -113,15 +125,15 @@ enum status reconciler_check_offsets(struct reconciler *reconciler, bool started
                          "from an earlier time: topology reset FILE --to TIME",
                          task->name, foreign->committed, foreign->topic, foreign->partition);
     }
-    if (begun) {
+    if (needs_consent) {
         continuation_note_use(env->options.continuation);
         assigned->override.waits = true;
     }
-    log_write(begun ? LOG_WARN : LOG_INFO, "recovery",
+    log_write(needs_consent ? LOG_WARN : LOG_INFO, "recovery",
               "going on from offset=%" PRId64 " of topic=%s partition=%" PRId32
               ", which Leat did not commit%s task=%s",
               foreign->committed, foreign->topic, foreign->partition,
-              begun && graph_feeds_state(env->graph, task->sub_index)
+              needs_consent && feeds_state
                   ? ": records that are read again count twice in the state downstream, "
                     "and skipped ones are missing there"
                   : "",

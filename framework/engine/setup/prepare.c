@@ -547,6 +547,7 @@ static enum status read_offsets(const struct survey *survey, bool *foreign, stru
         topics->items[topic].committed = true;
         topics->begun = topics->begun || metadata.known || metadata.reset;
         topics->has_run |= metadata.known;
+        topics->items[topic].was_read |= metadata.known && offsets[i].offset > 0;
         *foreign = *foreign || !(metadata.known || metadata.reset);
         if (metadata.known && partitioners_check(survey->graph, &survey->graph->topics[topic],
                                                  &offsets[i], survey->broker, error) != STATUS_OK) {

@@ -286,7 +286,9 @@ struct tick *ticks_next(struct instance *instance, leat_time_kind kind, int64_t 
         if (!tick->fixed) {
             start_tick(instance, tick);
         }
-        if (kind == LEAT_WALL_TIME && tick->next_ms - now_ms - tick->interval_ms > CLOCK_STEP_MS) {
+        /* The time 0 is no reading of the clock, but asks for timers that are due at once. */
+        if (kind == LEAT_WALL_TIME && now_ms > 0 &&
+            tick->next_ms - now_ms - tick->interval_ms > CLOCK_STEP_MS) {
             tick->next_ms = one_interval_after(tick, now_ms);
         }
         int64_t own_ms = kind == LEAT_STREAM_TIME ? firing_time(tick, now_ms) : tick->next_ms;
