@@ -175,9 +175,14 @@ static enum status await_counts(struct growth *growth, struct producer *producer
 static enum status get_counts(struct growth *growth, struct error *error)
 {
     for (size_t i = 0; i < growth->count; i++) {
-        enum status status = broker_partition_count(growth->env->broker, growth->names[i],
-                                                    &growth->counts[i], error);
+        struct broker *broker = growth->env->broker;
+        struct broker_topic found = {0};
+        enum status status =
+            growth->env->graph->topics[growth->topics[i]].role == TOPIC_SINK
+                ? broker_partition_count(broker, growth->names[i], &found.partition_count, error)
+                : broker_topic_get(broker, growth->names[i], &found, error);
         TRY(status == STATUS_NOT_FOUND ? STATUS_OK : status);
+        growth->counts[i] = found.partition_count;
     }
     return STATUS_OK;
 }
