@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """The program names a likely error of its user at the moment when that error is made."""
+import fcntl
 import json
+import subprocess
 import unittest
 
 import harness
@@ -102,6 +104,33 @@ class NodeReturns(Case):
         self.run_one_record("--accept-loss")
         self.define(both, stays=count("other"), total=count())
         self.assertEqual(self.report("--online")["warnings"], [])
+
+
+class FileThatOnlySomeTasksRan(Case):
+    def stop_and_edit_again(self, node, task, top=None):
+        """The source's task commits with the edited file, while a lock keeps the node's task from starting."""
+        self.define(top, total=node)
+        self.job.create_topics("in", "total", "more")
+        self.run_one_record()
+        self.define(top, total=node, more=count())
+        self.job.produce("in", [{"key": "k", "value": {"c": "x"}}])
+        (path,) = self.job.folder.glob(f"**/{task}-0/lock")
+        with path.open("wb") as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX)
+            process = self.job.start("run", stderr=subprocess.DEVNULL)
+            harness.wait_until(lambda: self.job.consume("more"), lambda: "the source's task does not commit")
+            process.terminate()
+            process.wait(harness.HANG_SECONDS)
+        self.define(top, total=node, more=count(), third=count())
+        self.job.create_topics("third")
+        self.job.run()
+        self.assertEqual([record["value"] for record in self.job.consume("total")], ["1", "2"])
+
+    def test_a_node_with_by_has_missed_nothing(self):
+        self.stop_and_edit_again(count(by="c"), "total_by")
+
+    def test_a_node_after_a_repartition_has_missed_nothing(self):
+        self.stop_and_edit_again(count("keyed"), "keyed", {"repartitions": {"keyed": {"from": "in"}}})
 
 
 class Feedback(Case):

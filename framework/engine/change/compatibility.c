@@ -613,6 +613,20 @@ static void check_inputs(const struct check *check, const struct committed_offse
 
 /* ---- A new join whose table the job has read before ---- */
 
+/* Returns whether the file of this shape had the node, even if the node's task never committed. */
+static bool was_in_file(const struct check *check, const struct graph_node *node,
+                        struct job_shape shape)
+{
+    FOR_EACH_COMMITTED (committed, check) {
+        const struct job_shape other = committed->metadata.shape;
+        if (other.hash == shape.hash && other.version == shape.version &&
+            metadata_find(committed->offset->metadata, METADATA_FEEDS, node->name_hash, 0) == 1) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Returns whether a valid offset has an entry of the node. */
 static bool has_run(const struct check *check, const struct graph_node *node)
 {
@@ -639,7 +653,7 @@ static void check_table(const struct check *check, uint32_t table, const struct 
         const struct graph_topic *topic =
             committed->topic == GRAPH_NONE ? NULL : &graph->topics[committed->topic];
         if (topic != NULL && topic->role == TOPIC_SOURCE && committed->metadata.known &&
-            committed->offset->offset > 0 &&
+            committed->offset->offset > 0 && !was_in_file(check, node, committed->metadata.shape) &&
             (topic->node == table || graph_reaches(graph, topic->node, table, GRAPH_ANYWHERE))) {
             set_loss(change, "take it out again",
                      "it is new, so its table lacks the rows of topic %s that the job has read "
@@ -687,13 +701,25 @@ static bool has_fed(const struct check *check, const struct committed_offset *co
            graph_reaches(graph, graph->topics[committed->topic].node, node, GRAPH_ANYWHERE);
 }
 
+/* Returns whether a task without state, and other than the node's, has committed the offset. The
+   recovery of the node's task then needs --accept-loss (recovery/file_change.c). */
+static bool has_left_task(const struct check *check, const struct committed_offset *committed,
+                          uint32_t node)
+{
+    const struct graph *graph = check->graph;
+    const struct offset_metadata *metadata = &committed->metadata;
+    return reader_of(check, committed) == graph->nodes[node].sub_topology && metadata->stateless &&
+           !metadata->has_task;
+}
+
 /* A shipped join with a lookup table keeps nothing of the other records that it has missed. */
 static bool has_fed_state(const struct check *check, const struct committed_offset *committed,
                           uint32_t node)
 {
     const struct graph *graph = check->graph;
     const struct graph_time_use *use = &graph->nodes[node].time_use;
-    if (!has_fed(check, committed, node) || !use->shipped || use->lookups == 0) {
+    if (!has_fed(check, committed, node) || !use->shipped || use->lookups == 0 ||
+        has_left_task(check, committed, node)) {
         return has_fed(check, committed, node);
     }
     uint32_t source = graph->topics[committed->topic].node;
@@ -732,15 +758,26 @@ static struct job_shape find_last_run(const struct check *check, uint32_t node, 
     return last_run;
 }
 
-/* Returns whether a file has read an input of the node since the last one that ran the node. */
+/* Returns whether a file after `last_run` may have had the node with another state. */
+static bool may_have_moved(const struct check *check, uint32_t node, struct job_shape last_run)
+{
+    bool may = shape_is_later(find_last_run(check, node, false), last_run);
+    FOR_EACH_COMMITTED (committed, check) {
+        may |= committed->metadata.reset && shape_is_later(committed->metadata.shape, last_run);
+    }
+    return may;
+}
+
+/* Returns whether a file without the node has read an input of the node since its last run. */
 static bool was_left_out(const struct check *check, uint32_t node)
 {
     struct job_shape last_run = find_last_run(check, node, true);
     last_run = last_run.version > 0 ? last_run : find_last_run(check, node, false);
-    bool has_read = false;
+    bool has_stayed = !may_have_moved(check, node, last_run), has_read = false;
     FOR_EACH_COMMITTED (committed, check) {
-        has_read |= shape_is_later(committed->metadata.shape, last_run) &&
-                    has_fed_state(check, committed, node);
+        const struct job_shape shape = committed->metadata.shape;
+        has_read |= shape_is_later(shape, last_run) && has_fed_state(check, committed, node) &&
+                    !(has_stayed && was_in_file(check, &check->graph->nodes[node], shape));
     }
     return has_read && !check->incomplete && !check->compatibility->same_shape;
 }

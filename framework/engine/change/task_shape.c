@@ -460,6 +460,28 @@ enum status task_shape_write(struct assigned_task *assigned, char metadata[BROKE
     return STATUS_OK;
 }
 
+/* A run may end before the task of such a node commits. The node has then missed nothing, since its
+   records wait in a repartition. */
+static void write_fed_nodes(const struct task *task, char metadata[BROKER_METADATA_SIZE])
+{
+    const struct graph *graph = task->program->graph;
+    for (uint32_t n = 0; n < graph->node_count; n++) {
+        const struct graph_node *node = &graph->nodes[n];
+        if (!shape_is_stateful(node) || node->sub_topology == task->sub_index) {
+            continue;
+        }
+        bool is_fed = false;
+        for (uint32_t i = 0; i < task->sub->input_count; i++) {
+            const struct graph_topic *topic = &graph->topics[task->sub->inputs[i]];
+            is_fed |=
+                topic->role == TOPIC_SOURCE && graph_reaches(graph, topic->node, n, GRAPH_ANYWHERE);
+        }
+        if (is_fed && strlen(metadata) < BROKER_METADATA_SIZE / 2) {
+            (void)metadata_add(metadata, METADATA_FEEDS, node->name_hash, 1);
+        }
+    }
+}
+
 bool task_shape_write_details(struct assigned_task *assigned, char metadata[BROKER_METADATA_SIZE])
 {
     const struct task_shape *own = assigned->shape;
@@ -491,5 +513,6 @@ bool task_shape_write_details(struct assigned_task *assigned, char metadata[BROK
         set_dependencies(assigned, "");
     }
     dependencies_write(own->dependencies, metadata);
+    write_fed_nodes(task, metadata);
     return metadata[size] != 0;
 }
