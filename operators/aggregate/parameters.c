@@ -8,7 +8,8 @@
 
 #include <string.h>
 
-enum { OVERLAP_LIMIT = 1000, FILL_LIMIT = 10000 };
+/* A hopping window adds up all its panes, while a cumulating one adds a pane to its total. */
+enum { OVERLAP_LIMIT = 1000, CUMULATING_LIMIT = 10080, FILL_LIMIT = 10000 };
 
 /* `advance` is a period only so that a message can say where months work. */
 const leat_param aggregate_parameters[] = {
@@ -237,6 +238,7 @@ leat_status parameters_check_window(leat_context *ctx)
         return leat_fail(ctx, LEAT_ERR_FATAL, "%s", mistake);
     }
     const char *step = parameters_have_advance(kind) ? "advance" : "size";
-    TRY(check_multiple(ctx, "size", step, OVERLAP_LIMIT));
+    TRY(check_multiple(ctx, "size", step,
+                       kind == WINDOW_CUMULATING ? CUMULATING_LIMIT : OVERLAP_LIMIT));
     return check_multiple(ctx, "fill", step, FILL_LIMIT);
 }

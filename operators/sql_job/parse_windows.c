@@ -7,7 +7,7 @@
 #include <string.h>
 #include <strings.h>
 
-enum { STEP_LIMIT = 1000, MONTH_LIMIT = 120000 };
+enum { HOP_LIMIT = 1000, CUMULATE_LIMIT = 10080, MONTH_LIMIT = 120000 };
 enum argument { TIME, STEP, SIZE, OFFSET, ZONE, ARGUMENT_COUNT };
 
 /* The names of the arguments are those of Flink. */
@@ -156,12 +156,13 @@ static void finish_call(struct parser *parser, struct node **arguments, struct w
         read_length(tree, arguments[SIZE], window->kind == WINDOW_TUMBLE ? &window->months : NULL);
     window->step_ms =
         arguments[STEP] == NULL ? window->size_ms : read_length(tree, arguments[STEP], NULL);
-    if (window->step_ms > 0 && (window->size_ms % window->step_ms != 0 ||
-                                window->size_ms / window->step_ms > STEP_LIMIT)) {
+    int limit = window->kind == WINDOW_CUMULATE ? CUMULATE_LIMIT : HOP_LIMIT;
+    if (window->step_ms > 0 &&
+        (window->size_ms % window->step_ms != 0 || window->size_ms / window->step_ms > limit)) {
         refuse(tree, window->at,
                "the size of a window must be a multiple of its step, and at most %d steps; %s "
                "takes the step first",
-               STEP_LIMIT, form->name);
+               limit, form->name);
     }
     if (arguments[OFFSET] != NULL) {
         read_offset(tree, arguments[OFFSET], window);

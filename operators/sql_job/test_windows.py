@@ -115,6 +115,11 @@ class Windows(harness.TestCase):
         sent = self.job.consume("job-v_ranks_by-repartition")[1:]
         self.assertEqual(sum(base64.b64decode(record["value_base64"]).count(b"whole row") for record in sent), 2)
 
+    def test_cumulate_takes_a_week_in_minutes(self):
+        self.write(v="SELECT sum(x) AS n FROM CUMULATE(s, t, INTERVAL '1' MINUTE, INTERVAL '7' DAY) GROUP BY window_end")
+        totals = self.tried("k,x,t\na,1,2024-05-02T00:00:30\na,2,2024-05-03T00:00:00\n")["v"]
+        self.assertEqual((totals.count((1,)), totals.count((3,))), (1440, 8640))
+
     def test_microseconds_decide_the_first_and_last_row_of_a_window(self):
         query = BEST.format(f"TUMBLE(s, t, {DAY})")
         self.write(a=query.replace("x DESC", "t"), z=query.replace("x DESC", "t DESC"))
