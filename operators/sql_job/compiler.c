@@ -244,6 +244,8 @@ static void print_file(struct tree *tree, void *argument)
 {
     struct compiler *compiler = argument;
     updates_warn_of_streams(&compiler->job);
+    row_fields_note_outputs(&compiler->job);
+    unnest_finish(&compiler->job);
     row_fields_trim(&compiler->job);
     narrow_finish(&compiler->job);
     declared_rows_write_objects(&compiler->job);

@@ -23,8 +23,8 @@ struct dependency {
     struct leat_sql_dependency shown;
     /* The dependency counts only if the job reads this column. If NULL, it always counts. */
     const struct lineage *column;
-    const struct lineage *stored; /* This is the stored column that it belongs to, or NULL. */
-    const struct column *nested;  /* This is a stored column that may have fields, or NULL. */
+    struct lineage *stored;      /* This is the stored column that it belongs to, or NULL. */
+    const struct column *nested; /* This is a stored column that may have fields, or NULL. */
 };
 
 struct dependent {
@@ -336,8 +336,8 @@ void dependencies_of_over(struct selection *selection)
                 add_column(job, column, step >= LAST);
             }
         }
-        if (step == RANKS) { /* The text of the rows decides a tie. */
-            row_fields_note_whole(job, relation->columns);
+        if (step == RANKS) {
+            row_fields_note_text(job, relation->columns);
         }
     }
 }
@@ -540,6 +540,37 @@ static void add_operator(struct job *job, const struct definition *definition)
     }
 }
 
+static struct dependency *add_one_part(struct job *job, struct dependent *dependent,
+                                       struct dependency outer, const char *steps, bool is_whole,
+                                       const char *what)
+{
+    const struct column *column = outer.nested;
+    struct dependency *part =
+        add_to(job, dependent, tree_format(job->tree, "part %s%s", column->path, steps), is_whole,
+               tree_format(job->tree, "%s \"%s%s\"", what, column->name, steps));
+    part->shown.comparison = LEAT_SQL_AT_MOST;
+    part->shown.lasts = outer.shown.lasts;
+    part->stored = outer.stored;
+    part->shown.is_part = true;
+    part->shown.outer_id = outer.shown.id;
+    part->column = column->lineage;
+    return part;
+}
+
+/* UNNEST may trim a part without declared fields too. It then has only the paths that are read. */
+static void add_paths(struct job *job, struct dependent *dependent, struct dependency outer,
+                      const char *steps)
+{
+    const struct column *column = outer.nested;
+    const struct names used = column->lineage->row.used;
+    for (int i = 0; i < used.count; i++) {
+        if (strncmp(used.items[i], steps, strlen(steps)) == 0 &&
+            used.items[i][strlen(steps)] == '.') {
+            (void)add_one_part(job, dependent, outer, used.items[i], true, "field");
+        }
+    }
+}
+
 /* A part of a stored column has the value 1 if it is whole, and 0 if it is trimmed (row_fields.h).
  * To save room, the fields of a whole part are listed only if they are read. */
 static void add_part(struct job *job, struct dependent *dependent, struct dependency outer,
@@ -547,21 +578,16 @@ static void add_part(struct job *job, struct dependent *dependent, struct depend
 {
     const struct column *column = outer.nested;
     bool is_trimmed = row_fields_are_trimmed(job, column->lineage, steps);
-    struct dependency *part = add_to(
-        job, dependent, tree_format(job->tree, "part %s%s", column->path, steps), !is_trimmed,
-        tree_format(job->tree, "%s \"%s%s\"",
-                    steps[0] == 0 || type->fields.count > 0 ? "the use of undeclared fields in"
-                                                            : "field",
-                    column->name, steps));
-    part->shown.comparison = LEAT_SQL_AT_MOST;
-    part->shown.lasts = outer.shown.lasts;
-    part->stored = outer.stored;
-    part->shown.is_part = true;
-    part->shown.outer_id = outer.shown.id;
+    struct dependency *part = add_one_part(
+        job, dependent, outer, steps, !is_trimmed,
+        steps[0] == 0 || type->fields.count > 0 ? "the use of undeclared fields in" : "field");
     part->column = row_fields_are_used(column->lineage, steps, type->fields.count == 0)
                        ? column->lineage
                        : &unread;
     outer.shown.id = part->shown.id;
+    if (is_trimmed && type->fields.count == 0) {
+        add_paths(job, dependent, outer, steps);
+    }
     for (int i = 0; i < type->fields.count; i++) {
         const struct row_field *field = &type->fields.items[i];
         const char *inner = tree_format(job->tree, "%s%s", steps, path_step(job, field->name));

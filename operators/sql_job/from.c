@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The items of FROM: names, subqueries, windows and UNNEST. */
+/* The items of FROM: names, subqueries and windows, and the order of their joins. */
 #include "declared_columns.h"
 #include "lineage.h"
 #include "narrow.h"
@@ -156,114 +156,6 @@ static struct relation read_table(struct selection *selection, const struct tabl
     return relation;
 }
 
-/* ---- UNNEST ---- */
-
-/* Returns the ROW whose fields the names of UNNEST stand for, or NULL. One name is the ROW. */
-static const struct type *find_spread_row(struct selection *selection, const struct table *table)
-{
-    const struct scope scope = selection_scope(selection);
-    const struct type *array = infer_type(&scope, table->array);
-    int count = table->column_names.count - table->has_ordinality;
-    if (array->element == NULL || array->is_map || count < 2) {
-        return NULL;
-    }
-    if (array->element->fields.count == 0) {
-        refuse(selection->job->tree, table->at,
-               "this ARRAY gives one column; write one name, or declare its items as ROW, or "
-               "itself as MAP");
-    }
-    if (array->element->fields.count != count) {
-        refuse(selection->job->tree, table->at,
-               "the ROW has %d fields, but UNNEST has %d names for them; write one for each field, "
-               "or one for the whole ROW",
-               array->element->fields.count, count);
-    }
-    return array->element;
-}
-
-/* Replaces the last column, which is a ROW, by its fields. */
-static void spread_row(struct job *job, const struct table *table, struct columns *columns)
-{
-    const struct column row = columns->items[--columns->count];
-    for (int i = 0; i < row.type->fields.count; i++) {
-        const struct row_field *field = &row.type->fields.items[i];
-        struct column *column = list_add(job->tree, *columns);
-        *column = row;
-        column->name = table->column_names.items[i];
-        column->type = field->type;
-        column->path = tree_format(job->tree, "%s%s", row.path, path_step(job, field->name));
-        column->after = field->type->cast;
-    }
-}
-
-/* Returns the types of the columns that UNNEST gives. Two names without ORDINALITY read a MAP. */
-static int list_item_types(struct selection *selection, const struct table *table,
-                           const struct type *types[3])
-{
-    const struct scope scope = selection_scope(selection);
-    const struct type *array = infer_type(&scope, table->array);
-    if (array->kind != TYPE_JSON && array->kind != TYPE_UNKNOWN) {
-        refuse(selection->job->tree, table->array->text.data,
-               "UNNEST does not take %s; declare the column as ARRAY<...>", array->name);
-    }
-    int count = 0;
-    if (table->column_names.count == 2 + table->has_ordinality &&
-        find_spread_row(selection, table) == NULL) {
-        types[count++] = type_of_kind(TYPE_TEXT);
-    }
-    types[count++] = array->element != NULL ? array->element : type_of_kind(TYPE_UNKNOWN);
-    if (table->has_ordinality) {
-        types[count++] = type_of_kind(TYPE_INTEGER);
-    }
-    return count;
-}
-
-static void unnest(struct selection *selection, const struct table *table)
-{
-    static const char *const items[] = {"item_1", "item_2", "item_3"};
-    struct job *job = selection->job;
-    struct relation *relation = &selection->relation;
-    if (relation->is_table || table->on != NULL || table->using.count > 0) {
-        refuse(job->tree, table->at,
-               "this UNNEST is not supported; write CROSS JOIN UNNEST(...) after a stream");
-    }
-    const struct type *types[3];
-    int count = list_item_types(selection, table, types);
-    const struct names names = table->column_names;
-    bool spreads = find_spread_row(selection, table) != NULL;
-    if (table->alias == NULL || (names.count == 0 ? count > 1 : names.count != count && !spreads)) {
-        refuse(job->tree, table->at,
-               "each column of UNNEST needs a name; write AS t (item), or with ORDINALITY AS t "
-               "(item, n)");
-    }
-    narrow_to_declared(selection, relation);
-    const struct scope scope = selection_scope(selection);
-    struct text results = {0}, from = {0};
-    text_format(job->tree, &results, "%s", result_sql(job, "record.value", "row"));
-    text_format(job->tree, &from, ", UNNEST(%s)%s AS t", print_expression(&scope, table->array),
-                table->has_ordinality ? " WITH ORDINALITY" : "");
-    struct columns columns = columns_nested(job, relation->columns, "row");
-    for (int i = 0; i < count; i++) {
-        const char *name =
-            names.count == 0 ? table->alias : names.items[spreads && i > 0 ? names.count - 1 : i];
-        const char *field = strcmp(name, "row") == 0 ? "row_item" : name;
-        text_format(job->tree, &results, ", %s", result_sql(job, items[i], field));
-        text_format(job->tree, &from, "%s%s%s", i == 0 ? "(" : ", ", items[i],
-                    i + 1 == count ? ")" : "");
-        struct column *column = list_add(job->tree, columns);
-        *column = column_of_field(job, "value", field, types[i]);
-        column->name = name;
-        column->table = table->alias;
-        column->position = table->position;
-        if (spreads && i == 0) {
-            spread_row(job, table, &columns);
-        }
-    }
-    (void)relation_select(job, relation, selection_name_helper(selection, "unnest"),
-                          text_string(&results), text_string(&from), table->at);
-    relation->columns = columns;
-}
-
 /* ---- The order of the joins ---- */
 
 static bool follows_comma(const struct table *table)
@@ -343,9 +235,7 @@ void from_compile(struct selection *selection)
     while (selection->later.count > 0) {
         const struct table *table = take_next(selection, read);
         if (table->array != NULL) {
-            const struct scope before = selection_scope(selection);
-            unnest(selection, table);
-            lineage_unnest(&before, &selection->relation, table->array);
+            unnest_compile(selection, table);
         } else {
             joins_compile(selection, table, read_once(selection, table, read));
         }

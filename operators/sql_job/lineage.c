@@ -148,6 +148,7 @@ struct lineage *lineage_of_column(struct job *job, const struct column *column)
     struct lineage *lineage = tree_allocate(job->tree, sizeof *lineage);
     lineage->hash = add_column(job, lineage, column);
     lineage->is_copy = true;
+    lineage->is_carried = column->lineage != NULL && column->lineage->is_carried;
     return lineage;
 }
 
@@ -344,7 +345,9 @@ void lineage_unite(struct job *job, struct relation *all, const struct relation 
         both->hash =
             lineage_mix(both->hash, all->rows.hash) +
             lineage_mix(add_column(job, both, &branch->columns.items[i]), branch->rows.hash);
-        if (all->columns.items[i].type->fields.count == 0) { /* Different ROWs have become JSON. */
+        const struct type *type = all->columns.items[i].type;
+        /* Different ROWs have become JSON. */
+        if (type->kind == TYPE_JSON && type->fields.count == 0 && type->element == NULL) {
             row_fields_note_use(job, both, "");
         }
         all->columns.items[i].lineage = both;

@@ -43,6 +43,7 @@ struct meaning {
 struct row_use {
     struct names used, trimmed;
     bool is_joined;
+    bool is_dropped, knows_if_dropped;
     bool has_upstream; /* `trimmed` includes what is trimmed upstream. */
 };
 
@@ -53,6 +54,7 @@ struct lineage {
     LIST(struct lineage *) inputs;
     bool is_copy;     /* The value is that of an input, unchanged. */
     bool is_optional; /* A node drops the value unless something uses it (narrow.h). */
+    bool is_carried;  /* UNNEST repeats the value, or its original, for each item. */
     struct row_use row;
     bool has_no_zone;           /* The value is a declared column that no zone has moved. */
     struct entry *source;       /* The value is the time column of this source, or this is NULL. */
@@ -171,6 +173,7 @@ struct job {
     LIST(struct dependent) dependents;   /* These belong to dependencies.c. */
     LIST(struct row_writer) row_writers; /* These belong to row_fields.c. */
     LIST(struct narrower) narrowers;     /* These belong to narrow.c. */
+    LIST(struct carrier) carriers;       /* These belong to unnest.c. */
     const struct enclosing *enclosing;   /* It is NULL outside a subquery. */
     const struct leat_user_functions *functions;
     struct dry_run *dry_run;    /* It is NULL until an expression needs it. */

@@ -31,6 +31,27 @@ void row_fields_note_whole(struct job *job, struct columns columns)
     }
 }
 
+void row_fields_note_text(struct job *job, struct columns columns)
+{
+    for (int i = 0; i < columns.count; i++) {
+        struct lineage *lineage = columns.items[i].lineage;
+        if (lineage != NULL && !lineage->is_carried) {
+            row_fields_note_use(job, lineage, "");
+        }
+    }
+}
+
+void row_fields_note_outputs(struct job *job)
+{
+    for (int i = 0; i < job->definitions.count; i++) {
+        const struct definition *view = &job->definitions.items[i];
+        if (view->statement->kind == STATEMENT_VIEW &&
+            (view->output != NULL || !view->is_queried)) {
+            row_fields_note_whole(job, view->relation.columns);
+        }
+    }
+}
+
 static void note_join(struct lineage *lineage)
 {
     if (lineage == NULL || lineage->row.is_joined) {
@@ -110,13 +131,23 @@ static bool has_unknown_reader(const struct job *job)
     return false;
 }
 
-bool row_fields_are_dropped(const struct job *job, const struct lineage *lineage)
+/* The answer is kept, since unions may share their inputs. */
+static bool is_dropped(struct lineage *lineage)
 {
-    while (lineage->row.used.count == 0 && !lineage->is_optional && lineage->is_copy &&
-           lineage->inputs.count == 1) {
-        lineage = lineage->inputs.items[0];
+    struct row_use *use = &lineage->row;
+    if (use->used.count == 0 && !use->knows_if_dropped) {
+        use->is_dropped = lineage->is_optional;
+        for (int i = 0; lineage->is_copy && i < lineage->inputs.count; i++) {
+            use->is_dropped |= is_dropped(lineage->inputs.items[i]);
+        }
+        use->knows_if_dropped = true;
     }
-    return lineage->is_optional && lineage->row.used.count == 0 && !has_unknown_reader(job);
+    return use->is_dropped;
+}
+
+bool row_fields_are_dropped(const struct job *job, struct lineage *lineage)
+{
+    return is_dropped(lineage) && !has_unknown_reader(job);
 }
 
 /* SQL and the paths of `keep` write these characters in different ways. */
@@ -155,7 +186,7 @@ static void list_kept(struct job *job, struct row_writer *writer, const struct t
 
 static void write_kept(struct job *job, const struct row_writer *writer)
 {
-    const struct lineage *lineage = writer->column.lineage;
+    struct lineage *lineage = writer->column.lineage;
     if ((lineage->is_optional && row_fields_are_dropped(job, lineage)) ||
         (lineage->is_copy && lineage->inputs.count == 1 &&
          row_fields_are_trimmed(job, lineage->inputs.items[0], ""))) {
@@ -170,13 +201,6 @@ static void write_kept(struct job *job, const struct row_writer *writer)
 
 void row_fields_trim(struct job *job)
 {
-    for (int i = 0; i < job->definitions.count; i++) {
-        const struct definition *view = &job->definitions.items[i];
-        if (view->statement->kind == STATEMENT_VIEW &&
-            (view->output != NULL || !view->is_queried)) {
-            row_fields_note_whole(job, view->relation.columns);
-        }
-    }
     if (job->has_dead_letters || job->reads_port_of_view || has_unknown_reader(job)) {
         return;
     }
@@ -190,4 +214,77 @@ void row_fields_trim(struct job *job)
     for (int i = 0; i < job->row_writers.count; i++) {
         write_kept(job, &job->row_writers.items[i]);
     }
+}
+
+/* ---- Keeping only what is read ---- */
+
+/* Returns the end of the step at `at`, or NULL if `keep` cannot take that step as SQL writes it. */
+static const char *skip_name(const char *at)
+{
+    if (at[0] != '.') {
+        return NULL;
+    }
+    if (at[1] != '"') {
+        return at + 1 + strcspn(at + 1, ".[");
+    }
+    const char *end = at + 2;
+    while (*end != '"' && *end != '\\' && (unsigned char)*end >= ' ') {
+        end++;
+    }
+    return end > at + 2 && end[0] == '"' && end[1] != '"' ? end + 1 : NULL;
+}
+
+/* Returns the first of the steps, as far as `keep` can take them. */
+static const char *cut_steps(struct job *job, const char *steps)
+{
+    enum { STEP_LIMIT = 30 };
+    const char *end = steps;
+    for (int count = 0; count < STEP_LIMIT && skip_name(end) != NULL; count++) {
+        end = skip_name(end);
+    }
+    return tree_format(job->tree, "%.*s", (int)(end - steps), steps);
+}
+
+static bool is_within(const char *inner, const char *outer)
+{
+    size_t size = strlen(outer);
+    return strncmp(inner, outer, size) == 0 && (inner[size] == 0 || inner[size] == '.');
+}
+
+/* Notes each declared part that `kept` does not have whole. */
+static void note_trimmed(struct job *job, struct lineage *lineage, struct names kept,
+                         const struct type *type, const char *steps)
+{
+    for (int i = 0; i < kept.count; i++) {
+        if (is_within(steps, kept.items[i])) {
+            return;
+        }
+    }
+    *list_add(job->tree, lineage->row.trimmed) = steps;
+    for (int i = 0; i < type->fields.count; i++) {
+        const struct row_field *field = &type->fields.items[i];
+        note_trimmed(job, lineage, kept, field->type,
+                     tree_format(job->tree, "%s%s", steps, path_step(job, field->name)));
+    }
+}
+
+void row_fields_keep_used(struct job *job, const struct column *column, struct names *kept)
+{
+    struct lineage *lineage = column->lineage;
+    const char *path = column->path + strlen("value"), *plain = cut_steps(job, path);
+    if (row_fields_are_dropped(job, lineage)) {
+        return;
+    }
+    struct names parts = {0};
+    if (strcmp(plain, path) != 0 || row_fields_are_used(lineage, "", false) ||
+        has_unknown_reader(job)) {
+        *list_add(job->tree, *kept) = plain + 1;
+        return;
+    }
+    for (int i = 0; i < lineage->row.used.count; i++) {
+        const char *steps = cut_steps(job, lineage->row.used.items[i]);
+        *list_add(job->tree, parts) = steps;
+        *list_add(job->tree, *kept) = tree_format(job->tree, "%s%s", plain + 1, steps);
+    }
+    note_trimmed(job, lineage, parts, column->type, "");
 }

@@ -124,6 +124,13 @@ int from_find_calls(const struct job *job, const struct select *select);
 /** Sets the relation to that of FROM. */
 void from_compile(struct selection *selection);
 
+/* unnest.c */
+
+/** Joins the relation with the items of the table's array. */
+void unnest_compile(struct selection *selection, const struct table *table);
+/** After row_fields_note_outputs: leaves each UNNEST only the columns that later nodes read. */
+void unnest_finish(struct job *job);
+
 /* window_rows.c */
 
 /** Makes `time` the time column, if it is a `window_time` that lies after the timestamps of its
