@@ -4,7 +4,7 @@ leat_room(task
         failures/crash.c failures/crash_line.c failures/crash_notes.c failures/dead_letters.c failures/record_limits.c
         failures/format_calls.c failures/reinit.c failures/running_work.c failures/skips.c
         host/answers.c host/call_limit.c host/context.c host/loans.c host/look_ahead.c host/shared.c
-        keyed/broadcast.c keyed/calls.c keyed/expiry.c keyed/fired_timers.c keyed/item_copies.c keyed/items.c
+        keyed/absent_rows.c keyed/broadcast.c keyed/calls.c keyed/expiry.c keyed/fired_timers.c keyed/item_copies.c keyed/items.c
         keyed/key_state.c keyed/keyed.c keyed/layouts.c keyed/local_periods.c keyed/show.c keyed/timers.c keyed/upgrade.c
         outputs/combiner.c outputs/held_results.c outputs/origins.c outputs/routes.c outputs/schema_headers.c outputs/shared_offsets.c
         program/declare.c program/dry_run.c program/program_functions.c program/program_load.c

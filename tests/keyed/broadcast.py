@@ -2,6 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """The broadcast table of a keyed operator, in whole jobs."""
 import json
+import random
+import string
 import unittest
 
 import harness
@@ -52,6 +54,33 @@ class Broadcast(harness.TestCase):
                 self.assertNotIn("too late", log + self.job.run("--close-windows"))
                 self.assert_seen({10: {"x": 10}, 29: {"x": 10, "y": 20}, 30: {"x": 30, "y": 20}, 40: {"x": 30},
                                   50: {"x": 50}, 1000: {"x": 50}})
+
+    def test_steps_pass_over_rows_that_are_deleted_or_not_yet_written(self):
+        self.start(timer=False)
+        draw, changes, expected = random.Random(1), [], {}
+        for begin in 0, 1000:
+            for at in range(begin + 10, begin + 1000, 10):
+                name = draw.choice(string.ascii_letters)
+                changes += [(name, at), (name, -at - draw.randrange(1, 10))]
+            times = [begin + draw.randrange(1000) for _ in range(60)]
+            self.change(*(change for change in changes if abs(change[1]) > begin))
+            self.send(*dict.fromkeys(times))
+            self.job.run()
+            for time in times:
+                last = {name: at for name, at in changes if abs(at) <= time}
+                expected[time] = {name: at for name, at in sorted(last.items()) if at > 0}
+        self.assert_seen(dict(sorted(expected.items())))
+
+    def test_a_step_sees_what_changes_after_an_earlier_one(self):
+        self.write(timer=False)
+        row = {"t": START}
+        steps = [harness.to("rules", name, value, START + 1) for name in KEYS + "ghijkl" for value in (row, None)]
+        steps += [harness.to("in", "k", "rows", START + 2), harness.to("in", "k", "rows", START + 3)]
+        for name, value in ("c", '{"t":%d}' % (START + 5)), ("z", '{"t":%d}' % (START + 5)):
+            steps += [harness.to("rules", name, value, START + 5)]
+        steps += [harness.to("in", "k", "rows", START + 6)]
+        steps += [harness.out("k", name + '={"t":%d}' % (START + 5)) for name in "cz"]
+        self.job.test(steps)
 
     def test_a_timer_sees_the_changes_before_its_time_and_no_row_fires_it(self):
         self.start()

@@ -7,6 +7,9 @@
  *   'o', the size of the key in 4 bytes, the key, a time  an older version
  *
  * A version is the row's value, its time in 8 bytes, and its kind in 1 byte.
+ *
+ * A step that meets many deleted or future rows makes later steps use absent_rows.h. A write only
+ * takes knowledge from that cache, and nothing is learnt from a write that may still be undone.
  */
 #include "task/keyed/broadcast.h"
 
@@ -14,10 +17,13 @@
 #include "base/wording.h"
 #include "task/keyed/expiry.h"
 #include "task/time/timer.h"
+#include "task/work.h"
 
 enum { TIME_SIZE = 8, TAIL_SIZE = TIME_SIZE + 1 };
 /* A replaced version is kept for so long, for records that are out of order. */
 enum { HISTORY_MS = 3600 * 1000 };
+/* The cache is made once a step has passed over so many rows, and is dropped at this size. */
+enum { MANY_ABSENT = 8, CACHE_SIZE_LIMIT = 32 << 20, STEPS_AFTER_DROP = 10000 };
 
 /* The numbers are stored. A deletion is a tombstone without an event time of its own. */
 enum version_kind { VERSION_NONE, VERSION_ROW, VERSION_TOMBSTONE, VERSION_DELETION };
@@ -78,11 +84,25 @@ static struct version find_older(struct key_state *key, leat_bytes name, int64_t
     return decode(value);
 }
 
+/* Makes the next step look at the row. Returns false if the cache has become too large. */
+static bool forget_absence(struct key_state *key, leat_bytes name)
+{
+    absent_rows_set(&key->absent, name, NO_ABSENCE);
+    if (key->absent.size > CACHE_SIZE_LIMIT) {
+        absent_rows_clear(&key->absent);
+        key->steps_to_wait = STEPS_AFTER_DROP;
+    }
+    return key->absent.root != NULL;
+}
+
 /* Writes a version, or removes the entry for one of VERSION_NONE. */
 static void write_version(struct key_state *key, leat_bytes name, bool is_newest,
                           struct version version)
 {
     AUTO(buffer_finish) struct buffer value = {0};
+    if (key->absent.root != NULL) {
+        (void)forget_absence(key, name);
+    }
     if (version.kind != VERSION_NONE) {
         buffer_append(&value, version.value.data, version.value.size);
         put_u64(buffer_extend(&value, TIME_SIZE), (uint64_t)version.time_ms);
@@ -213,6 +233,84 @@ leat_bytes broadcast_find(struct key_state *key, leat_bytes name, int64_t time_m
                : value_at(key, name, find_newest(key, name), reading_time(key, time_ms));
 }
 
+/* ---- Steps ---- */
+
+/* Goes to the next row of the store, and gives it its newest version as the value. */
+static bool seek_next(struct key_state *key, leat_entry *row)
+{
+    struct bytes from = newest_key(&key->item_keys[0], row->name);
+    from.size += row->name.data != NULL; /* With its NUL it is the next possible key. */
+    return key_seek(key, BROADCAST_STORE, from, bytes_of("o"), 0, 1, &row->name, &row->value);
+}
+
+static bool may_learn(const struct key_state *key)
+{
+    return !key_is_queried(key) && !key_has_failed(key) &&
+           !task_has_written(key->instance->task, key_table(key, BROADCAST_STORE), 0);
+}
+
+static void make_cache(struct key_state *key)
+{
+    if (key->steps_to_wait > 0) {
+        key->steps_to_wait--;
+    } else if (may_learn(key)) {
+        for (leat_entry row = {0}; seek_next(key, &row) && forget_absence(key, row.name);) {
+        }
+    }
+}
+
+/* Returns the span from the version that counts at the time until the next one. */
+static struct absence find_absence(struct key_state *key, leat_bytes name, struct version newest,
+                                   int64_t time_ms)
+{
+    if (newest.time_ms <= time_ms) {
+        return (struct absence){newest.time_ms, INT64_MAX};
+    }
+    leat_bytes found, later = {0};
+    (void)key_seek(key, BROADCAST_STORE, older_key(&key->item_keys[0], name, (uint64_t)time_ms + 1),
+                   older_key(&key->item_keys[1], name, UINT64_MAX), 0, 0, &found, &later);
+    int64_t next_ms = later.data == NULL ? newest.time_ms : decode(later).time_ms;
+    return (struct absence){find_older(key, name, time_ms).time_ms,
+                            smaller(next_ms, newest.time_ms) - 1};
+}
+
+static bool step_by_cache(struct key_state *key, leat_entry *row, int64_t time_ms)
+{
+    while (row->value.data == NULL) {
+        const leat_bytes name = absent_rows_next(&key->absent, row->name, time_ms);
+        if (name.data == NULL) {
+            return false;
+        }
+        row->name = loans_lend(key->instance, name.data, name.size);
+        const struct version newest = find_newest(key, row->name);
+        row->value = value_at(key, row->name, newest, time_ms);
+        if (row->value.data != NULL || !may_learn(key)) {
+            continue;
+        }
+        if (newest.kind == VERSION_NONE) {
+            absent_rows_remove(&key->absent, row->name);
+        } else {
+            absent_rows_set(&key->absent, row->name, find_absence(key, row->name, newest, time_ms));
+        }
+    }
+    return true;
+}
+
+static bool step_by_store(struct key_state *key, leat_entry *row, int64_t time_ms)
+{
+    int64_t passed = 0;
+    for (; seek_next(key, row); passed++) {
+        row->value = value_at(key, row->name, decode(row->value), time_ms);
+        if (row->value.data != NULL) {
+            break;
+        }
+    }
+    if (passed >= MANY_ABSENT) {
+        make_cache(key);
+    }
+    return row->value.data != NULL;
+}
+
 bool broadcast_next(struct key_state *key, leat_entry *entry, int64_t time_ms)
 {
     time_ms = reading_time(key, time_ms);
@@ -220,14 +318,10 @@ bool broadcast_next(struct key_state *key, leat_entry *entry, int64_t time_ms)
     /* No stored key is longer than the limit, so a longer name has the same successor. */
     row.name.size =
         row.name.data == NULL ? 0 : (size_t)smaller((int64_t)row.name.size, TASK_KEY_LIMIT);
-    while (row.value.data == NULL) {
-        struct bytes from = newest_key(&key->item_keys[0], row.name);
-        from.size += row.name.data != NULL; /* With its NUL it is the next possible key. */
-        if (!key_seek(key, BROADCAST_STORE, from, bytes_of("o"), 0, 1, &row.name, &row.value)) {
-            return false;
-        }
-        row.value = value_at(key, row.name, decode(row.value), time_ms);
+    bool found = key->absent.root != NULL ? step_by_cache(key, &row, time_ms)
+                                          : step_by_store(key, &row, time_ms);
+    if (found) {
+        *entry = row;
     }
-    *entry = row;
-    return true;
+    return found;
 }

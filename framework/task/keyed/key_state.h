@@ -19,6 +19,7 @@
 #ifndef LEAT_TASK_KEYED_KEY_STATE_H
 #define LEAT_TASK_KEYED_KEY_STATE_H
 
+#include "task/keyed/absent_rows.h"
 #include "task/keyed/layouts.h"
 
 /** The numbers of the collections. They are stored. */
@@ -77,6 +78,10 @@ struct key_state {
     uint64_t generation;
     bool has_garbage;
     struct item_copies *copies; /* These replace the store once a query has changed an item. */
+
+    /* broadcast.c writes these. They belong to no key. */
+    struct absent_rows absent; /* It is empty until a step has met many absent rows. */
+    int64_t steps_to_wait;     /* So many such steps pass after `absent` has grown too large. */
 
     /* key_state.c writes the rest. */
     struct layouts layouts;
