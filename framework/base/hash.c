@@ -5,6 +5,9 @@
 #include "record/partitioner.h"
 
 #include <string.h>
+#if defined(__aarch64__)
+#include <sys/auxv.h>
+#endif
 
 int32_t hash_partition(const void *key, size_t size, int32_t partition_count)
 {
@@ -41,6 +44,21 @@ __attribute__((target("sse4.2"))) static uint32_t crc32c_sse42(uint32_t crc, con
     }
     return crc;
 }
+#elif defined(__aarch64__)
+/* The instructions are optional in ARMv8.0, and the compilers enable their intrinsics in different
+   ways. The assembler takes this form from all of them. */
+static uint32_t crc32c_armv8(uint32_t crc, const uint8_t *at, size_t size)
+{
+    for (; size >= 8; at += 8, size -= 8) {
+        uint64_t chunk;
+        memcpy(&chunk, at, 8);
+        __asm__(".arch_extension crc\n\tcrc32cx %w0, %w0, %x1" : "+r"(crc) : "r"(chunk));
+    }
+    for (; size > 0; at++, size--) {
+        __asm__(".arch_extension crc\n\tcrc32cb %w0, %w0, %w1" : "+r"(crc) : "r"((uint32_t)*at));
+    }
+    return crc;
+}
 #endif
 
 uint32_t hash_crc32c(uint32_t crc, const void *data, size_t size)
@@ -49,6 +67,10 @@ uint32_t hash_crc32c(uint32_t crc, const void *data, size_t size)
 #if defined(__x86_64__)
     if (__builtin_cpu_supports("sse4.2")) {
         return ~crc32c_sse42(~crc, data, size);
+    }
+#elif defined(__aarch64__)
+    if ((getauxval(AT_HWCAP) & HWCAP_CRC32) != 0) {
+        return ~crc32c_armv8(~crc, data, size);
     }
 #endif
     return ~crc32c_bytewise(~crc, data, size);
