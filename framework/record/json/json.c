@@ -14,6 +14,7 @@
 
 #include "record/base64.h"
 #include "record/json/json_runs.h"
+#include "record/name_index.h"
 #include "record/utf8.h"
 
 #include <string.h>
@@ -499,17 +500,42 @@ static const char *pick_items(struct scan *scan, const char *at, int depth,
     return at;
 }
 
-static HOT struct leat_json_pick *pick_named(const struct scan *scan, leat_bytes name,
-                                             const struct leat_json_pick *parent)
+static HOT struct leat_json_pick *find_child(const struct leat_json_pick *parent, leat_bytes name)
 {
-    if (scan->escape < (const char *)name.data && (parent->sizes >> name.size % 64 & 1) == 0) {
+    if ((parent->sizes >> name.size % 64 & 1) == 0) {
         return NULL;
     }
+    uint32_t hash = leat_name_hash(name);
+    struct leat_json_pick *pick = parent->by_name;
+    for (uint32_t bits = hash; pick != NULL; bits >>= 2) {
+        if (pick->hash == hash && leat_json_same(pick->name, false, name, false)) {
+            break;
+        }
+        pick = pick->branches[bits & 3];
+    }
+    return pick;
+}
+
+static struct leat_json_pick *find_escaped_child(const struct leat_json_pick *parent,
+                                                 leat_bytes name)
+{
+    char plain[512];
+    if (name.size <= sizeof plain) {
+        return find_child(parent, (leat_bytes){plain, leat_json_unescape(name, plain)});
+    }
     struct leat_json_pick *pick = parent->children;
-    while (pick != NULL && (pick->name.data == NULL || !is_named(scan, name, pick->name))) {
+    while (pick != NULL &&
+           (pick->name.data == NULL || !leat_json_same(name, true, pick->name, false))) {
         pick = pick->next;
     }
     return pick;
+}
+
+static HOT struct leat_json_pick *pick_named(const struct scan *scan, leat_bytes name,
+                                             const struct leat_json_pick *parent)
+{
+    return USUALLY(scan->escape < (const char *)name.data) ? find_child(parent, name)
+                                                           : find_escaped_child(parent, name);
 }
 
 /* From the name of a member to behind the closing brace. */
@@ -565,7 +591,8 @@ static struct json_lead *learn_lead(struct scan *scan, const char **at,
         return NULL;
     }
     struct json_lead *lead =
-        leat_json_layouts_add(scan->layouts, place, from, (size_t)(*at - from));
+        leat_json_layouts_add(scan->layouts, place, from, (size_t)(*at - from),
+                              object->parent == NULL ? 0 : object->parent->child_count);
     if (lead == NULL) {
         *at = object->parent == NULL ? scan_members(scan, member, object->depth)
                                      : pick_members(scan, member, object->depth, object->parent);
@@ -651,7 +678,23 @@ void leat_json_pick_add(struct leat_json_pick *parent, struct leat_json_pick *ch
 {
     child->next = parent->children;
     parent->children = child;
+    parent->child_count++;
+    if (child->name.data == NULL) {
+        return;
+    }
     parent->sizes |= UINT64_C(1) << child->name.size % 64;
+    child->hash = leat_name_hash(child->name);
+    struct leat_json_pick **place = &parent->by_name;
+    for (uint32_t bits = child->hash; *place != NULL; bits >>= 2) {
+        place = &(*place)->branches[bits & 3];
+    }
+    *place = child;
+}
+
+struct leat_json_pick *leat_json_pick_child(const struct leat_json_pick *parent, leat_bytes name,
+                                            bool escaped)
+{
+    return escaped ? find_escaped_child(parent, name) : find_child(parent, name);
 }
 
 const char *leat_json_pick(leat_bytes text, struct leat_json_pick *root,

@@ -22,6 +22,10 @@ struct leat_json_pick {
     leat_bytes name; /* of a member, unescaped; null for the item `index` of an array */
     size_t index;
     struct leat_json_pick *children, *next;
+    /* The children with names also form a tree that begins at `by_name`. At each level, two more
+       bits of a name's hash choose the branch. */
+    struct leat_json_pick *by_name, *branches[4];
+    uint32_t hash, child_count;
     const struct leat_json_pick *twin; /* see leat_picks_share */
     uint64_t sizes; /* The bit n % 64 is set if the name of a child has n bytes. */
     uint64_t scan;  /* It equals that of the root if the last scan found `value`. */
@@ -31,6 +35,9 @@ struct leat_json_pick {
 
 /** No two children have the same name or index. */
 void leat_json_pick_add(struct leat_json_pick *parent, struct leat_json_pick *child);
+/** Returns the child with this name, or NULL. A name that is `escaped` must have been scanned. */
+struct leat_json_pick *leat_json_pick_child(const struct leat_json_pick *parent, leat_bytes name,
+                                            bool escaped);
 /** As leat_json_scan, for the picks below `root`. `layouts` only saves time; it may be NULL. */
 const char *leat_json_pick(leat_bytes text, struct leat_json_pick *root,
                            struct json_layouts *layouts, size_t *at);

@@ -38,13 +38,14 @@ void leat_json_layouts_next_round(struct json_layouts *layouts)
 }
 
 struct json_lead *leat_json_layouts_add(struct json_layouts *layouts, struct json_lead **place,
-                                        const char *text, size_t size)
+                                        const char *text, size_t size, uint32_t wanted)
 {
     int others = 0;
     for (; *place != NULL; place = &(*place)->other) {
         others++;
     }
-    bool fits = layouts->count < LEAD_LIMIT && size <= LEAD_SIZE_LIMIT && others < OTHERS_LIMIT;
+    bool fits =
+        layouts->count < LEAD_LIMIT + wanted && size <= LEAD_SIZE_LIMIT && others < OTHERS_LIMIT;
     struct json_lead *lead = fits ? calloc(1, sizeof *lead + sizeof lead->mask + size) : NULL;
     if (lead == NULL) {
         layouts->refusals++;

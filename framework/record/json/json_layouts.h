@@ -37,9 +37,10 @@ struct json_layouts {
 
 void leat_json_layouts_clear(struct json_layouts *layouts);
 
-/** Adds a lead to those at `*place`. NULL if a limit is reached or memory is short. */
+/** Adds a lead to those at `*place`. NULL if a limit is reached or memory is short. The limit
+ *  grows with the number of the object's fields that are `wanted`. */
 struct json_lead *leat_json_layouts_add(struct json_layouts *layouts, struct json_lead **place,
-                                        const char *text, size_t size);
+                                        const char *text, size_t size, uint32_t wanted);
 
 void leat_json_layouts_next_round(struct json_layouts *layouts);
 

@@ -4,21 +4,25 @@
 #include <stdlib.h>
 #include <string.h>
 
-static bool is_pick_of(const struct leat_json_pick *pick, const struct leat_path_step *step)
+static struct leat_json_pick *find_step(const struct leat_json_pick *parent,
+                                        const struct leat_path_step *step)
 {
-    if (pick->name.data == NULL || step->name.data == NULL) {
-        return pick->name.data == step->name.data && pick->index == step->index;
+    if (step->name.data != NULL) {
+        return leat_json_pick_child(parent, step->name, step->escaped);
     }
-    return leat_json_same(pick->name, false, step->name, step->escaped);
+    struct leat_json_pick *child = parent->children;
+    while (child != NULL && (child->name.data != NULL || child->index != step->index)) {
+        child = child->next;
+    }
+    return child;
 }
 
 struct leat_json_pick *leat_picks_step(struct leat_picks *picks, struct leat_json_pick *parent,
                                        const struct leat_path_step *step)
 {
-    for (struct leat_json_pick *child = parent->children; child != NULL; child = child->next) {
-        if (is_pick_of(child, step)) {
-            return child;
-        }
+    struct leat_json_pick *known = find_step(parent, step);
+    if (known != NULL) {
+        return known;
     }
     struct leat_json_pick *made = calloc(1, sizeof *made + step->name.size);
     if (made == NULL) {
@@ -51,6 +55,8 @@ void leat_picks_clear(struct leat_picks *picks)
 {
     leat_json_layouts_clear(&picks->layouts);
     free_children(&picks->root);
+    picks->root.by_name = NULL;
+    picks->root.child_count = 0;
     picks->scanned = NULL;
     picks->clear_count += 1;
 }

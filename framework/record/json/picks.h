@@ -40,7 +40,7 @@ static inline bool leat_picks_scan(struct leat_picks *picks, leat_bytes text)
 
 /** For leat_extension. It is no part of the ABI: raise the number when one of the structs changes,
  *  and plugins of other versions scan by themselves. */
-#define LEAT_SHARED_PICKS "leat.shared_picks/3"
+#define LEAT_SHARED_PICKS "leat.shared_picks/4"
 
 struct leat_shared_picks {
     leat_bytes value; /* of the record that the task has read; null in a timer */

@@ -14,7 +14,6 @@
 /* A task has one for each node with `row` that has given a record. */
 struct row_check {
     bool reads_fields; /* More than the shape is checked. */
-    bool has_cells;    /* The values are made of the cells of a line. */
     bool warned_of_tombstone;
     const struct graph_node *node;
     const struct config_row *row;
@@ -26,8 +25,22 @@ struct row_check {
     struct leat_picks own_picks; /* They scan a value that the task's nodes do not share. */
     leat_record changed;
     struct row_object *objects;
+    struct row_field
+        *texts; /* These are the TEXT columns, if they are made of the cells of a line. */
+    size_t text_count;
     struct row_field required[]; /* There is one for each column of `not_null`. */
 };
+
+static void list_texts(struct row_check *check)
+{
+    const struct config_columns *columns = &check->row->columns;
+    check->texts = memory_allocate((columns->count + 1) * sizeof *check->texts);
+    for (size_t i = 0; i < columns->count; i++) {
+        if (columns->items[i].kind == COLUMN_TEXT) {
+            check->texts[check->text_count++].name = leat_text(columns->items[i].name);
+        }
+    }
+}
 
 __attribute__((cold)) static struct row_check *create(const struct program *program,
                                                       const struct graph_output *output)
@@ -52,7 +65,9 @@ __attribute__((cold)) static struct row_check *create(const struct program *prog
     if (node->kind == GRAPH_SOURCE) {
         check->source = &config->sources[node->config_index];
         check->times = check->row->times.count > 0 ? row_times_create(check->source) : NULL;
-        check->has_cells = format_has(check->source->formats.value.options.type, TAKES_COLUMNS);
+        if (format_has(check->source->formats.value.options.type, TAKES_COLUMNS)) {
+            list_texts(check);
+        }
         const char *time = check->source->timestamp;
         if (check->row->whole_ms && time != NULL && row->time == NULL) {
             size_t quote = time[0] == '"' && time[1] != 0;
@@ -63,7 +78,7 @@ __attribute__((cold)) static struct row_check *create(const struct program *prog
         check->key = row_key_create(&check->row->key, program->warnings, node->name, check->source,
                                     output->rows_use);
     }
-    check->reads_fields = check->key != NULL || check->times != NULL || check->has_cells ||
+    check->reads_fields = check->key != NULL || check->times != NULL || check->texts != NULL ||
                           check->row->whole_ms || row->not_null.count > 0 ||
                           (check->source == NULL && row->object_count > 0);
     return check;
@@ -79,6 +94,7 @@ void row_checks_destroy(struct task *task)
             row_edits_finish(&check->edits);
             leat_picks_clear(&check->own_picks);
             free(check->objects);
+            free(check->texts);
             free(check);
         }
     }
@@ -142,19 +158,15 @@ static bool check_objects(struct task *task, struct row_check *check, struct lea
 
 /* ---- Fields ---- */
 
-static void keep_texts(struct row_check *check, leat_bytes value)
+static void keep_texts(struct row_check *check, struct leat_picks *picks, leat_bytes value)
 {
-    const struct config_columns *columns = &check->row->columns;
-    leat_json_field name, field;
-    for (size_t at = 0; leat_json_next(value, &at, &name, &field);) {
-        for (size_t i = 0; field.kind == LEAT_JSON_NUMBER && i < columns->count; i++) {
-            if (columns->items[i].kind == COLUMN_TEXT &&
-                row_is_name(&name, columns->items[i].name)) {
-                struct buffer *text = row_edits_replace(&check->edits, &field);
-                buffer_append(text, "\"", 1);
-                buffer_append(text, field.text.data, field.text.size);
-                buffer_append(text, "\"", 1);
-            }
+    for (size_t i = 0; i < check->text_count; i++) {
+        const leat_json_field *field = row_field_find(&check->texts[i], picks, value);
+        if (field->kind == LEAT_JSON_NUMBER) {
+            struct buffer *text = row_edits_replace(&check->edits, field);
+            buffer_append(text, "\"", 1);
+            buffer_append(text, field->text.data, field->text.size);
+            buffer_append(text, "\"", 1);
         }
     }
 }
@@ -240,9 +252,7 @@ static const leat_record *check_fields(struct task *task, struct row_check *chec
                         "%s" WIRE_FORMS_SEE_DECLARE, wrong);
         return NULL;
     }
-    if (check->has_cells) {
-        keep_texts(check, value);
-    }
+    keep_texts(check, picks, value);
     if (row_edits_are_empty(&check->edits)) {
         return record;
     }

@@ -134,6 +134,7 @@ static leat_status describe_table(struct records *records, struct session *sessi
             values_describe_key(ctx, &columns[i], &table->columns[i]);
         }
     }
+    upsert_index_columns(table, ctx);
     TRY(mark_generated(table, session, ctx, &columns[0]));
     return primary_key_check(table, ctx);
 }

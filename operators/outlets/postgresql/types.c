@@ -152,6 +152,7 @@ leat_status types_read_table(struct session *session, leat_context *ctx, struct 
                                                    .key = *PQgetvalue(answer, i, 3) == 't'};
         read_traits(ctx, answer, i, table);
     }
+    upsert_index_columns(table, ctx);
     TRY(types_resolve(session, ctx, *types, table->count));
     for (size_t i = 0; i < table->count; i++) {
         const struct type *type = &(*types)[i];

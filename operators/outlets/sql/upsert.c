@@ -99,13 +99,22 @@ static leat_status convert(const struct upsert_column *column, leat_context *ctx
 
 /* ---- Fields and columns ---- */
 
-/* The column of exactly that name, else one that differs in case, else the count of columns. */
-static size_t find_column(const struct upsert_table *table, leat_bytes name, size_t guess,
-                          bool *exact)
+void upsert_index_columns(struct upsert_table *table, leat_context *ctx)
 {
-    size_t similar = table->count;
-    for (size_t n = 0; n < table->count; n++) {
-        size_t i = (guess + n) % table->count;
+    size_t size = leat_name_index_slots(table->count) * sizeof *table->by_name.slots;
+    table->by_name = leat_name_index_of(memset(leat_scratch(ctx, size), 0, size), table->count);
+    for (size_t i = 0; i < table->count; i++) {
+        const char *name = table->columns[i].name;
+        leat_name_index_add(table->by_name, (leat_bytes){name, strlen(name)}, i);
+    }
+}
+
+/* The column of exactly that name, else one that differs in case, else the count of columns. */
+static size_t find_column(const struct upsert_table *table, leat_bytes name, bool *exact)
+{
+    size_t similar = table->count, i = 0;
+    for (uint32_t search = leat_name_hash(name);
+         leat_name_index_next(table->by_name, &search, &i);) {
         const char *column = table->columns[i].name;
         if (strlen(column) != name.size || strncasecmp(column, name.data, name.size) != 0) {
             continue;
@@ -126,12 +135,11 @@ static leat_status match_members(const struct upsert_table *table, leat_context 
 {
     leat_json_field name;
     leat_json_field field;
-    size_t guess = 0;
     memset(fields, 0, table->count * sizeof *fields);
     for (size_t at = 0; leat_json_next(object, &at, &name, &field);) {
         leat_bytes text = leat_json_bytes(ctx, &name);
         bool exact = false;
-        size_t i = find_column(table, text, guess, &exact);
+        size_t i = find_column(table, text, &exact);
         if (i < table->count && fields[i].kind != LEAT_JSON_ABSENT && exact && !fields[i].path) {
             /* An exact name replaces one that differs in case. */
             const leat_bytes other = {fields[i].name, text.size};
@@ -142,7 +150,6 @@ static leat_status match_members(const struct upsert_table *table, leat_context 
             fields[i] = field;
             fields[i].name = text.data;
             fields[i].path = exact;
-            guess = i + 1;
         } else if (checks && !exact) {
             TRY(ignored_check(ctx, table->name, text, &field));
         }
@@ -580,7 +587,7 @@ static leat_status find_lacking(const struct upsert_table *table, leat_context *
     for (at = 0; leat_json_next(note, &at, &name, &entry);) {
         bool exact = false;
         leat_bytes text = leat_json_bytes(ctx, &name);
-        size_t i = find_column(table, text, 0, &exact);
+        size_t i = find_column(table, text, &exact);
         if (i == table->count || table->columns[i].generated ||
             fields[i].kind != LEAT_JSON_ABSENT) {
             continue;

@@ -10,6 +10,7 @@
 #include "outlets/sql/keys.h"
 #include "outlets/sql/statements.h"
 #include "record/extensions/sink_input.h"
+#include "record/name_index.h"
 
 struct upsert_column {
     const char *name;
@@ -43,7 +44,8 @@ struct upsert_table {
     enum sql_dialect dialect;
     struct upsert_column *columns;
     size_t count;
-    const char *key_column; /* This parameter may be empty. */
+    struct leat_name_index by_name; /* upsert_index_columns makes it. */
+    const char *key_column;         /* This parameter may be empty. */
     struct leat_sink_input input;
     bool updates_first; /* PostgreSQL cannot use ON CONFLICT, as for a key that is checked late. */
     bool deletes;       /* Tombstones delete rows by the primary key. */
@@ -73,6 +75,9 @@ enum upsert_form {
 /** In `open`. Returns the table without its columns. */
 struct upsert_table upsert_open(const struct statements *statements, enum sql_dialect dialect,
                                 leat_context *ctx);
+
+/** Call this after the names of the columns were read. The index is scratch memory. */
+void upsert_index_columns(struct upsert_table *table, leat_context *ctx);
 
 size_t upsert_count_keys(const struct upsert_table *table);
 /** Whether a key that is not an object is known to be the value of this column. */

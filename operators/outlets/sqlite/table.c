@@ -50,6 +50,7 @@ int table_describe(struct table *target, sqlite3 *connection, leat_context *ctx)
                                    .binary = strcasestr(type, "BLOB") != NULL};
         read_collation(connection, table->name, &table->columns[table->count - 1]);
     }
+    upsert_index_columns(table, ctx);
     return sqlite3_finalize(asking);
 }
 

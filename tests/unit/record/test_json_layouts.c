@@ -202,7 +202,7 @@ Test(json_layouts, wide_long_and_deep_texts_pass_the_limits)
                              i == 0 ? '{' : ',', i, round);
         }
         (void)snprintf(text + size, sizeof text - (size_t)size, "}");
-        cr_assert(compare_text(text) && shaped.layouts.count == 256);
+        cr_assert(compare_text(text) && shaped.layouts.count == 256 + shaped.root.child_count);
     }
     leat_json_layouts_clear(&shaped.layouts);
     (void)snprintf(text, sizeof text, "{\"%0200d\":1,\"n299\":2}", 0);
@@ -230,4 +230,34 @@ Test(json_layouts, names_that_do_not_repeat_pause_the_layouts_until_they_are_lea
         (void)compare_text("{\"new\":1}");
     }
     cr_assert(!shaped.layouts.paused && shaped.layouts.count == 1);
+}
+
+Test(json_layouts, each_field_of_a_wide_row_finds_its_pick)
+{
+    enum { COUNT = 1500 };
+    static char text[COUNT * 32];
+    char name[32];
+    for (int i = 0; i < COUNT; i++) {
+        (void)snprintf(name, sizeof name, "%c%d", "aA"[i % 2], i / 2);
+        add_path(name);
+    }
+    for (int step = 1; step < 14; step += 6) { /* Each of these orders has all fields. */
+        size_t size = 0;
+        for (int n = 0; n < COUNT; n++) {
+            int i = n * step % COUNT;
+            const char *const letters[] = {"a", "A", "\\u0061", "\\u0041"};
+            size += (size_t)snprintf(text + size, sizeof text - size, "%c\"%s%d\":%d",
+                                     n == 0 ? '{' : ',', letters[i % 4], i / 2, i);
+        }
+        text[size++] = '}';
+        cr_assert(compare(text, size));
+        cr_assert_null(leat_json_pick((leat_bytes){text, size}, &plain.root, NULL, &(size_t){0}));
+        cr_assert_null(
+            leat_json_pick((leat_bytes){text, size}, &shaped.root, &shaped.layouts, &(size_t){0}));
+        int wanted = COUNT;
+        for (struct leat_json_pick *pick = plain.root.children; pick != NULL; pick = pick->next) {
+            cr_assert_eq(pick->scan, plain.root.scan);
+            cr_assert_eq(strtol(pick->value.text.data, NULL, 10), --wanted);
+        }
+    }
 }

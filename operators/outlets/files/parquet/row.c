@@ -86,30 +86,15 @@ static bool is_in_path(const struct query *path, leat_bytes name)
     return false;
 }
 
-/* Fields mostly come in the order of the columns, so the search begins at the last hit,
- * `*index`. */
-static bool is_kept(const struct row_reader *reader, leat_bytes name, size_t *index)
-{
-    size_t count = reader->schema->count;
-    for (size_t tried = 0; tried < count; tried++) {
-        leat_bytes known = reader->fields[*index].pick->name;
-        *index = *index + 1 < count ? *index + 1 : 0;
-        if (known.size == name.size && memcmp(known.data, name.data, name.size) == 0) {
-            return true;
-        }
-    }
-    return is_in_path(reader->path, name);
-}
-
 static leat_status check_extra_fields(const struct row_reader *reader, leat_context *ctx,
                                       leat_bytes object)
 {
-    size_t index = 0;
     leat_json_field name;
     leat_json_field value;
     for (size_t at = 0; leat_json_next(object, &at, &name, &value);) {
         leat_bytes text = leat_json_bytes(ctx, &name);
-        if (!is_kept(reader, text, &index)) {
+        if (leat_json_pick_child(&reader->picks.root, text, false) == NULL &&
+            !is_in_path(reader->path, text)) {
             TRY(ignored_check(ctx, "\"parquet\"", text, &value));
         }
     }
