@@ -16,7 +16,8 @@ if(TARGET topology)
     configure_file(cmake/package/leat@.service.in leat@.service @ONLY)
     install(FILES "${CMAKE_CURRENT_BINARY_DIR}/leat@.service" DESTINATION lib/systemd/system)
     install(FILES cmake/package/sysusers.conf RENAME leat.conf DESTINATION lib/sysusers.d)
-    install(FILES examples/monitoring/leat.rules.yml DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
+    install(FILES examples/monitoring/leat.rules.yml examples/monitoring/leat.grafana.json
+        DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
 endif()
 
 set(leat_cmake_dir ${CMAKE_INSTALL_LIBDIR}/cmake/leat)

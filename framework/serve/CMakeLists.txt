@@ -5,5 +5,5 @@ add_custom_command(OUTPUT "${page}"
         -P "${CMAKE_CURRENT_SOURCE_DIR}/embed.cmake"
     DEPENDS page.html embed.cmake)
 leat_room(serve
-    SOURCES http.c metrics.c notify.c queries.c query_parameters.c serve.c stalls.c status.c summary.c terminal.c view.c watch.c "${page}"
+    SOURCES http.c job_lag.c metrics.c notify.c queries.c query_parameters.c serve.c stalls.c status.c summary.c terminal.c view.c watch.c "${page}"
     LINK leat_engine leat_task leat_metrics leat_base MicroHttpd::MicroHttpd m)

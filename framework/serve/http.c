@@ -76,6 +76,7 @@ static void answer_path(struct answer *answer, struct watch *watch, const char *
         buffer_append(&answer->body, answer_page, answer_page_size);
     } else if (strcmp(path, "/status.json") == 0) {
         answer->type = "application/json";
+        watch_want_job_lag(watch);
         answer_status(&view, &answer->body);
     } else if (strcmp(path, "/metrics") == 0) {
         answer->type = "text/plain; version=0.0.4";

@@ -42,6 +42,19 @@ static void put_lag(struct buffer *out, bool unknown, int64_t lag, int64_t packs
     buffer_format(out, ",\"lag_ms\":%" PRId64, ms);
 }
 
+static void put_job(struct buffer *out, const struct view *view)
+{
+    const struct job_lag_total *job = &view->job;
+    if (!job->known) {
+        buffer_append_text(out, ",\"job\":null");
+        return;
+    }
+    buffer_format(out, ",\"job\":{\"partitions\":%" PRId64 ",\"partitions_here\":%" PRId64,
+                  job->partition_count, view->partition_count);
+    put_lag(out, false, job->lag, job->lag_packs, job->lag_ms);
+    buffer_append_text(out, "}");
+}
+
 /* ---- Nodes ---- */
 
 static void put_feeds(struct buffer *out, const struct config_feeds *feeds, bool *first)
@@ -385,6 +398,7 @@ void answer_status(const struct view *view, struct buffer *out)
     } else {
         text_print_json(out, (struct bytes){view->no_output.data, view->no_output.size});
     }
+    put_job(out, view);
     put_nodes(out, view);
     put_tasks(out, view);
     put_standbys(out, view);

@@ -102,6 +102,7 @@ static void take_lag(struct view *view, const struct partition_metrics *row)
     view->ends_outdated |= unknown && gauge_get(&row->unanswered) > 0;
     view->lag_ms = larger(view->lag_ms, lag_ms);
     view->blocked = gauge_get(&row->blocked) > 0 ? row : view->blocked;
+    view->partition_count += 1;
     view->place_count += row->task == NULL;
     view->registry_waiting += partition_get_wait(row, view->awaited);
     for (struct view_task *task = view->tasks; task < view->tasks + view->task_count; task++) {
@@ -255,6 +256,7 @@ void view_take(struct view *view, struct watch *watch)
     view->away_ms = watch->away_since_us == 0 ? 0 : (now_us - watch->away_since_us) / 1000;
     view->unassigned = watch->unassigned;
     view->stall = watch->stall;
+    view->job = watch->job;
     view->lag_unknown = view->lag_unknown || !watch->group_known;
     view->in_transit = !watch_is_drained(watch, &view->totals);
     view->rest_ms = (now_us - watch->record_us) / 1000;

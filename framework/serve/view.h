@@ -93,6 +93,9 @@ struct view {
     double p50_ms, p99_ms; /* a record's timestamp to the commit; NAN = not known */
     double commit_p99_ms;
 
+    struct job_lag_total job;
+    int64_t partition_count; /* The input partitions that this process reads. */
+
     int64_t stopped_ms; /* of the sink that is worst, and why */
     char stopped_text[512];
 

@@ -30,6 +30,7 @@ void watch_init(struct watch *watch, const struct program *program, struct metri
     for (size_t i = 0; i < WATCH_MOMENTS; i++) {
         watch->moments[i].spent_us = memory_allocate(watch->spent_count * sizeof(int64_t));
     }
+    job_lag_init(&watch->job_lag, program->graph);
     ensure(pthread_mutex_init(&watch->lock, NULL) == 0);
 }
 
@@ -40,6 +41,7 @@ void watch_finish(struct watch *watch)
     }
     free(watch->spent_us);
     free(watch->partition_counts);
+    job_lag_finish(&watch->job_lag);
     ensure(pthread_mutex_destroy(&watch->lock) == 0);
 }
 
@@ -343,6 +345,37 @@ bool watch_is_drained(const struct watch *watch, const struct metrics_totals *no
     return true;
 }
 
+/* ---- The lag of the whole job ---- */
+
+/* Each instance would ask about all partitions, so only one whose status is being read does. */
+enum { JOB_WANTED_MS = 2 * 60 * 1000 };
+
+void watch_want_job_lag(struct watch *watch)
+{
+    ensure(pthread_mutex_lock(&watch->lock) == 0);
+    watch->job_wanted_ms = clock_system_ms();
+    ensure(pthread_mutex_unlock(&watch->lock) == 0);
+}
+
+static void ask_job_lag(struct watch *watch, struct broker *broker)
+{
+    int64_t now_ms = clock_system_ms();
+    ensure(pthread_mutex_lock(&watch->lock) == 0);
+    bool wanted = watch->job_wanted_ms != 0 && now_ms - watch->job_wanted_ms < JOB_WANTED_MS;
+    ensure(pthread_mutex_unlock(&watch->lock) == 0);
+    struct job_lag_total total = {.known = false};
+    if (wanted && watch->away_since_us == 0) {
+        if (now_ms - watch->job_measured_ms < WATCH_INTERVAL_MS) {
+            return;
+        }
+        total = job_lag_measure(&watch->job_lag, broker, now_ms);
+        watch->job_measured_ms = now_ms;
+    }
+    ensure(pthread_mutex_lock(&watch->lock) == 0);
+    watch->job = total;
+    ensure(pthread_mutex_unlock(&watch->lock) == 0);
+}
+
 /* ---- History ---- */
 
 double watch_quantile(const struct histogram_sum *now, const struct histogram_sum *then,
@@ -414,6 +447,7 @@ void watch_step(struct watch *watch, struct broker *broker)
     measure_stores(watch, due);
     if (broker != NULL) {
         ask_ends(watch, broker, due);
+        ask_job_lag(watch, broker);
     }
     if (broker != NULL && watch->away_since_us == 0 &&
         metrics_process(watch->metrics).phase == PROCESS_RUNNING) {

@@ -11,6 +11,7 @@
 
 #include "broker/broker.h"
 #include "metrics/metrics.h"
+#include "serve/job_lag.h"
 #include "serve/stalls.h"
 #include "task/program.h"
 
@@ -68,6 +69,11 @@ struct watch {
     struct stalls stalls;
     struct stall stall; /* as of the last step */
 
+    struct job_lag job_lag;
+    struct job_lag_total job; /* as of the last measurement */
+    int64_t job_wanted_ms;    /* When a reader last wanted it, by the monotonic clock; 0: never. */
+    int64_t job_measured_ms;
+
     /* These two count the records that the process had read and written. */
     int64_t moved_then;        /* at the last step */
     int64_t drained_at;        /* when all repartitions were last found read; -1: they were not */
@@ -81,6 +87,9 @@ void watch_finish(struct watch *watch);
 void watch_sample(struct watch *watch);
 /** Once a second. `broker` is asked when it is time; NULL = there is none yet. */
 void watch_step(struct watch *watch, struct broker *broker);
+
+/** Lets the next steps measure the lag of the whole job. Any thread. */
+void watch_want_job_lag(struct watch *watch);
 
 /** With the lock held: whether all repartitions were found read to their ends, by whichever
  * instance, and this process has moved no record since. True for a job without one. */
