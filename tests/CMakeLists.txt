@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-set(test_kinds unit engine jobs keyed serve history simulation power sweep model kafka databases crash live maintenance abi releases upgrade headers fuzz stress random_jobs sql_jobs sql_functions formats/produce formats declare examples package scripts)
+set(test_kinds unit engine jobs keyed serve history simulation power sweep model kafka databases crash live maintenance abi releases upgrade headers fuzz stress random_jobs sql_jobs sql_functions formats/produce formats declare examples package chart scripts)
 if(LEAT_SANITIZE STREQUAL "thread")
     set(test_kinds stress history crash) # Criterion's programs die under it
 elseif(LEAT_RUNTIME)

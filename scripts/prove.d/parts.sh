@@ -85,6 +85,7 @@ reads='*.md docs scripts/docs.d scripts/setup' part site dev 'the site of the ma
     env PYTHONPATH=tests/support tests/serve/manual_site.py
 packaged='scripts/package.d docs examples LICENSE README.md CHANGELOG.md SECURITY.md operators/*.md framework/record/README.md'
 reads=$packaged suite packages 'the Debian packages' -L '^package$'
+reads='chart examples/monitoring docs/operate/kubernetes.md' suite chart 'the Helm chart on a real API server, and its pods on Kafka' -L '^chart$'
 rare=yes load=alone part arm64 dev 'a build for arm64, and a job under qemu-user' tests/package/cross-arm64
 rare=yes reads=$packaged load=alone part portable/archive dev 'the archive and the wheel in a bare Debian 11' \
     sh -c 'scripts/package --portable && tests/package/portable/check archive'
@@ -154,7 +155,7 @@ reads="scripts/setup $no_pages" part demo dev 'scripts/demo, with the release bu
 suite databases 'other servers and versions for the sinks' -j "$cores" -L '^database$' -LE '^timed$'
 load=busy each_test random_jobs 'random jobs against a batch computation' _from_
 suite expiry 'a million keys come and expire' -R '^expiry_of_a_million_keys$'
-unclaimed=(-LE '^(model|valgrind|timed|browser|package|kafka|crash|database|random_jobs|live|maintenance)$')
+unclaimed=(-LE '^(model|valgrind|timed|browser|package|chart|kafka|crash|database|random_jobs|live|maintenance)$')
 pages='^(example|document)_' long='_(long|all|more|full)$|^fetch_content$'
 group examples 'the examples and pages that the gate leaves out' "${unclaimed[@]}" -R "$pages"
 rare=yes group long 'longer runs of tests in the gate' "${unclaimed[@]}" -R "$long" -E "$pages"

@@ -467,11 +467,6 @@ topology consume {work}/etc/orders.json totals --count 3 --format key-value | gr
     run_shell("systemctl start leat@orders", work, binary)
     follow(end, work, binary)
     assert not list((work / "etc").iterdir()) and not list((work / "var").iterdir())
-    # No test has a Kubernetes, but the file in the ConfigMap must at least be valid.
-    (work / "pod.json").write_text(re.search(r"topology\.json: \|\n(.*?)^---", end, re.S | re.M)[1], encoding="utf-8")
-    run_shell("topology check pod.json", work, binary)
-    pod = (work / "pod.json").read_text(encoding="utf-8")
-    assert '"standby": 1' in pod
 
 
 def check_upgrading(work, binary):
