@@ -32,7 +32,8 @@ PROTOS = {
     "new.proto": 'syntax = "proto3"; package new; import "money.proto"; import "google/protobuf/timestamp.proto";'
                  "message Other {} message Events { map<string, int32> tags = 1;"
                  " message Refund { shop.Money price = 1; google.protobuf.Timestamp at = 2; map<string, int32> tags = 3; } }",
-    "total.proto": 'syntax = "proto3";\npackage shop;\nmessage Total {\n  int64 n = 1;\n  int64 cents = 2;\n}\n',
+    "total.proto": 'syntax = "proto3";\npackage shop;\nmessage Total {\n  int64 n = 1;\n  int64 cents = 2;\n'
+                   '  double amount = 3;\n}\n',
 }
 
 
@@ -120,6 +121,7 @@ def check(app, url):
                f"customer {customer} has each result once")
         expect(avro[customer][-1] == {"n": count, "cents": cents, "amount": amount} and protobuf[customer][-1].cents == cents,
                f"customer {customer}: {avro[customer][-1]} is not {count}, {cents}, {amount}")
+        expect(protobuf[customer][-1].amount == float(amount), f"customer {customer} has the amount {amount} in Protobuf")
     app.check_sanitizers()
     print(f"{RECORDS} records of {len(totals)} customers are exact in Avro and Protobuf after {kills} kills")
 
