@@ -11,7 +11,7 @@ theme:
   variant: classic
   font: false
   icon: { logo: material/waves }
-  features: [content.code.copy, navigation.footer, navigation.tabs, search.highlight, toc.follow]
+  features: [content.code.copy, navigation.footer, navigation.sections, navigation.tabs, search.highlight, toc.follow]
   palette:
     - media: "(prefers-color-scheme)"
       toggle: { icon: material/brightness-auto, name: Use light colours }

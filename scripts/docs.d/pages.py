@@ -85,11 +85,21 @@ def listed_in(page: str, pattern: str) -> Menu:
     return [path for path in linked(page, read(page)) if re.fullmatch(pattern, path)]
 
 
+def part_of_index(title: str, text: str) -> Menu:
+    """Lists the part's pages, and then a submenu for each of its groups."""
+    def pages(section: str) -> Menu:
+        return [path for path in linked("docs/README.md", section) if path.startswith(f"docs/{title.lower()}/")]
+
+    ungrouped, *groups = text.split("\n### ")
+    submenus: Menu = [{group.partition("\n")[0]: pages(group)} for group in groups]
+    return pages(ungrouped) + submenus
+
+
 def menu() -> Menu:
     """Follows the parts of docs/README.md, and the lists of operators, sinks and examples."""
     parts: dict[str, Menu] = {"Home": [{"Overview": "README.md"}, "docs/README.md", "CHANGELOG.md", "SECURITY.md"]}
-    for title in re.findall(r"^## (.*)", read("docs/README.md"), re.M):
-        parts[title] = listed_in("docs/README.md", f"docs/{title.lower()}/.*")
+    for title, text in re.findall(r"^## (\w+)\n(.*?)(?=^## |\Z)", read("docs/README.md"), re.M | re.S):
+        parts[title] = part_of_index(title, text)
     parts["Operators"] = listed_in("docs/reference/operators.md", r"operators/\w+/README.md")
     parts["Sinks"] = [*listed_in("docs/reference/database-sinks.md", r"operators/outlets/.*"), "operators/http_base/README.md"]
     parts["C API"] = [f"include/leat/{header.name}.md" for header in sorted(ROOT.glob("include/leat/*"))]

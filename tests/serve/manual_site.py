@@ -101,6 +101,15 @@ class InChromium(unittest.TestCase):
         best = f"[...{DIALOG}.querySelectorAll('a')].slice(0, 5)"
         self.wait(f"{best}.some(link => link.href.startsWith('{(SITE / page).as_uri()}'))")
 
+    def test_the_first_job_is_not_cut_off(self):
+        with Browser() as self.browser:
+            for width in 1280, 1440:
+                self.browser.screen(width, 900, "light")
+                self.open("index.html")
+                job = "[...document.querySelectorAll('pre code')].find(code => code.innerText.includes('application'))"
+                self.assertLessEqual(self.browser.value(f"{job}.scrollWidth - {job}.clientWidth"), 0, width)
+            self.save("home")
+
     def test_pages_fit_the_screen_and_the_search_finds_them(self):
         with Browser() as self.browser:
             for name, screen in SCREENS.items():
