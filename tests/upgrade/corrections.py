@@ -100,7 +100,7 @@ CORRECTIONS = [
 def check_quotes():
     """Each correction stands among the changes of the coming release that users are told to read."""
     changelog = (pathlib.Path(__file__).resolve().parents[2] / "CHANGELOG.md").read_text(encoding="utf-8")
-    groups = re.findall(r"^### (?:Changes that can stop a run|Corrected results)\n(.*?)(?=^#)", changelog.split("\n## ")[1],
+    groups = re.findall(r"^### (?:Changes that can stop a run|Corrected results)\n(.*?)(?=^### )", changelog.split("\n## ")[1],
                         re.S | re.M)
     missing = [correction.quote for correction in CORRECTIONS if correction.quote not in "".join(groups)]
     assert not missing, f"the changelog lacks {missing}"
