@@ -133,18 +133,20 @@ class Exactness(Case):
                 def tolist(self): return [1]
             class Series(Index):
                 index, to_dict = Index(), None
+            class Unlabelled(Series):
+                index = type("RangeIndex", (Index,), {})()
             def process(record, ctx):
                 eval(f"ctx.emit({record.raw.decode()})")""", DEAD)
         one = "00000000-0000-0000-0000-000000000001"
         good = {"1, key=UUID(int=1)": "1", "Decimal('2.50')": "2.50", "[Decimal('1E+3'), Decimal('1E+999')]": "[1000,1E+999]",
                 "[datetime(2024, 5, 1, tzinfo=timezone.utc), time(8)]": '["2024-05-01T00:00:00+00:00","08:00:00"]',
-                "{date(2024, 5, 1): UUID(int=1), Decimal(1): 2}": f'{{"2024-05-01":"{one}","1":2}}', "Series()": "[1]",
+                "{date(2024, 5, 1): UUID(int=1), Decimal(1): 2}": f'{{"2024-05-01":"{one}","1":2}}', "Unlabelled()": "[1]",
                 "Row(Decimal('0.10'), [Row(Colour.RED, None)])": '{"price":0.10,"more":[{"price":"red","more":null}]}'}
         bad = {"Decimal('NaN')": "cannot hold NaN", "Row": "cannot hold a type", "timedelta(1)": "datetime.timedelta",
-               "setattr(ctx, 'state', Decimal(1))": "would come back as another type"}
+               "setattr(ctx, 'state', Decimal(1))": "would come back as another type", "[Series()]": "would lose its labels"}
         self.job.create_topics()
         self.job.produce("in", [{"key": "k", "value": value} for value in [*good, *bad]])
-        self.assertIn("a Series becomes a list, without its labels", self.job.run("--set", "operators.f.use=python_keyed"))
+        self.job.run("--set", "operators.f.use=python_keyed")
         self.assertEqual(self.values(), list(good.values()))
         self.assertEqual(self.job.consume("out")[0]["key"], one)
         self.assert_dead(bad.values())

@@ -216,19 +216,15 @@ static bool write_standard(struct writer *writer, PyObject *value, int depth)
     return written;
 }
 
-static void warn_of_labels(const struct writer *writer, PyObject *value)
+static bool has_labels(PyObject *value)
 {
-    PyObject *has = PyObject_HasAttrString(value, "to_dict")
-                        ? PyObject_CallOneArg(interpreter_support("has_labels"), value)
-                        : NULL;
-    if (has == Py_True) {
-        leat_warn_once(writer->ctx, "labels",
-                       "a %s becomes a list, without its labels; give its to_dict() to keep them, "
-                       "or its tolist()",
-                       Py_TYPE(value)->tp_name);
-    }
-    Py_XDECREF(has);
+    PyObject *answer = PyObject_HasAttrString(value, "to_dict")
+                           ? PyObject_CallOneArg(interpreter_support("has_labels"), value)
+                           : NULL;
+    bool has = answer == Py_True;
+    Py_XDECREF(answer);
     PyErr_Clear();
+    return has;
 }
 
 /* NumPy's arrays and numbers give plain objects by `tolist`. */
@@ -242,8 +238,13 @@ static bool write_other(struct writer *writer, PyObject *value, int depth)
         Py_DECREF(plain);
         return refuse(value);
     }
-    if (plain != NULL && PyList_Check(plain)) {
-        warn_of_labels(writer, value);
+    if (plain != NULL && PyList_Check(plain) && has_labels(value)) {
+        Py_DECREF(plain);
+        (void)PyErr_Format(PyExc_TypeError,
+                           "a %s would lose its labels; give its to_dict() to keep them, or its "
+                           "tolist()",
+                           Py_TYPE(value)->tp_name);
+        return false;
     }
     /* Both have the operators + and *, with other meanings, so nothing would raise. */
     if (writer->is_state && plain != NULL && PyList_Check(plain)) {
