@@ -13,6 +13,7 @@
 #include "declarations.h"
 #include "old_rows.h"
 #include "reader.h"
+#include "record/bytes.h"
 #include "record/extensions/flags.h"
 #include "record/extensions/notes.h"
 #include "record/extensions/parts.h"
@@ -79,6 +80,7 @@ static void aggregate_close(void *self)
 static leat_status running_open(leat_context *ctx, struct aggregate *aggregate)
 {
     aggregate->sum = strcmp(leat_param_string(ctx, "function"), "sum") == 0;
+    aggregate->windows.only_changes = parameters_emit_changes(ctx);
     leat_declare_state(ctx, aggregate->sum ? SIGNATURE_SUM : SIGNATURE_COUNT, NULL, 0);
     leat_name_state_parameters(ctx, "function, window, columns, table");
     TRY(parameters_check_window(ctx));
@@ -245,11 +247,13 @@ static leat_status running_process(struct aggregate *aggregate, leat_context *ct
     if (aggregate->windows.held != NULL) {
         TRY(old_rows_report(&aggregate->windows, ctx, record->key, before));
     }
+    bool repeats = aggregate->windows.only_changes && leat_bytes_equal(before, out.value);
     TRY(leat_put(aggregate->state, stored_key_of(record->key), out.value));
     if ((record->flags & RECORD_WITHOUT_RESULT) != 0) {
         return LEAT_OK;
     }
-    return results_forward(aggregate->windows.results, ctx, &out, 0, before.data == NULL);
+    return results_forward_change(aggregate->windows.results, ctx, &out,
+                                  repeats ? out.value : (leat_bytes){0}, before.data == NULL);
 }
 
 static leat_status aggregate_process(void *self, leat_context *ctx, const leat_record *record)

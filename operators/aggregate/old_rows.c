@@ -21,7 +21,33 @@ static leat_status compute_row(const struct windows *windows, leat_context *ctx,
     }
     struct total *totals = totals_none(ctx, columns);
     TRY(totals_load(ctx, columns, width, &stored, totals));
+    TRY(windows_load_lists(windows, ctx, row->key, totals));
     return totals_result(ctx, columns, totals, (leat_bytes){"", 0}, row);
+}
+
+/* Most rows of a stream show its count, which saves computing them twice. */
+static bool always_changes(const struct columns *columns)
+{
+    for (size_t i = 0; !columns->table && i < columns->shown; i++) {
+        const struct column *column = &columns->column[i];
+        if (column->source == COLUMN_OF_RECORD && column->filter.text == NULL && !column->hidden) {
+            return true;
+        }
+    }
+    return false;
+}
+
+leat_status old_rows_find(const struct windows *windows, leat_context *ctx, leat_bytes key,
+                          leat_bytes stored, leat_bytes *old_row)
+{
+    *old_row = (leat_bytes){0};
+    if (!windows->only_changes || stored.data == NULL || always_changes(&windows->columns)) {
+        return LEAT_OK;
+    }
+    leat_record row = {key, .timestamp_ms = -1};
+    leat_status status = compute_row(windows, ctx, stored, &row);
+    *old_row = status == LEAT_OK ? row.value : *old_row;
+    return status == LEAT_ERR_RECORD ? LEAT_OK : status;
 }
 
 leat_status old_rows_report(const struct windows *windows, leat_context *ctx, leat_bytes key,

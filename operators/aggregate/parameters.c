@@ -34,8 +34,8 @@ const leat_param aggregate_parameters[] = {
     {"fill", LEAT_PARAM_DURATION, "0ms",
      "for how long after a window with records the empty ones give a result"},
     {"emit", LEAT_PARAM_ENUM, "close",
-     "close|update|commit: one result when a window closes, for each record, or without a window "
-     "for each changed key at the commit"},
+     "close|update|change|commit: one result when a window closes, or for each record; without a "
+     "window also for each change of a row, or for each changed key at the commit"},
     {"ttl", LEAT_PARAM_DURATION, "0ms",
      "without a window: how long a key is kept after its last record, in event time; 0ms = for "
      "ever"},
@@ -81,6 +81,11 @@ bool parameters_update(leat_context *ctx)
 bool parameters_emit_at_commit(leat_context *ctx)
 {
     return strcmp(leat_param_string(ctx, "emit"), "commit") == 0;
+}
+
+bool parameters_emit_changes(leat_context *ctx)
+{
+    return strcmp(leat_param_string(ctx, "emit"), "change") == 0;
 }
 
 bool parameters_have_advance(enum window_kind kind)
@@ -183,6 +188,10 @@ static const char *mistake_of_mode(leat_context *ctx, enum window_kind kind)
     if (kind != WINDOW_NONE && parameters_emit_at_commit(ctx)) {
         return "emit \"commit\" does not work with a window; remove `emit` to get one result when "
                "a window closes";
+    }
+    if (kind != WINDOW_NONE && parameters_emit_changes(ctx)) {
+        return "emit \"change\" does not work with a window; write \"update\" for a result after "
+               "each record, or remove `emit` to get one result when a window closes";
     }
     if (kind == WINDOW_SLIDING && leat_param_bool(ctx, "window_key")) {
         return "`window_key` does not work with window \"sliding\", whose results have no window "

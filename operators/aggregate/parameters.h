@@ -26,6 +26,7 @@ enum window_kind parameters_window(leat_context *ctx);
 /** Whether each result replaces an earlier one: there is no window, or `emit` is "update". */
 bool parameters_update(leat_context *ctx);
 bool parameters_emit_at_commit(leat_context *ctx);
+bool parameters_emit_changes(leat_context *ctx);
 /** Whether the kind of window has an `advance`. */
 bool parameters_have_advance(enum window_kind kind);
 /** Returns the zone of the windows, which is their own or the job's, or NULL for UTC. */

@@ -4,6 +4,7 @@
 #include "base/decimal.h"
 #include "base/stored.h"
 #include "parameters.h"
+#include "record/bytes.h"
 #include "record/extensions/parts.h"
 #include "record/extensions/sightings.h"
 #include "record/extensions/wording.h"
@@ -118,9 +119,12 @@ static leat_status remember(leat_store *entries, leat_bytes key, bool fails, boo
     return fails ? leat_put(entries, key, (leat_bytes){"", 0}) : leat_remove(entries, key);
 }
 
+/* How a result relates to the one before it with its key. */
+enum novelty { RESULT_IS_FIRST, RESULT_REPLACES, RESULT_REPEATS };
+
 /* `key` is that of the records. */
 static leat_status forward_having(const struct results *results, leat_context *ctx, leat_record out,
-                                  leat_bytes key, int64_t start, bool first, bool *passed)
+                                  leat_bytes key, int64_t start, enum novelty novelty, bool *passed)
 {
     bool fails = false, failed = true;
     leat_status status = LEAT_OK;
@@ -137,7 +141,9 @@ static leat_status forward_having(const struct results *results, leat_context *c
         return status;
     }
     *passed = !fails;
-    if (fails && (failed || first) && !results->repeats) {
+    bool is_known = fails ? (failed || novelty == RESULT_IS_FIRST) && !results->repeats
+                          : !failed && novelty == RESULT_REPEATS;
+    if (is_known) {
         leat_count_filtered(ctx);
         return LEAT_OK;
     }
@@ -155,7 +161,23 @@ static leat_status apply(const struct results *results, leat_context *ctx,
     }
     return results->having == NULL
                ? leat_forward(ctx, 0, &out)
-               : forward_having(results, ctx, out, result->key, start, first, passed);
+               : forward_having(results, ctx, out, result->key, start,
+                                first ? RESULT_IS_FIRST : RESULT_REPLACES, passed);
+}
+
+leat_status results_forward_change(const struct results *results, leat_context *ctx,
+                                   const leat_record *result, leat_bytes old_row, bool first)
+{
+    if (old_row.data == NULL || result->value.data == NULL ||
+        !leat_bytes_equal(old_row, result->value)) {
+        return results_forward(results, ctx, result, 0, first);
+    }
+    if (results == NULL) {
+        leat_count_filtered(ctx);
+        return LEAT_OK;
+    }
+    /* `having` may read the timestamp and the headers, so the same row can pass once and fail next. */
+    return forward_having(results, ctx, *result, result->key, 0, RESULT_REPEATS, &(bool){true});
 }
 
 leat_status results_apply(const struct results *results, leat_context *ctx,

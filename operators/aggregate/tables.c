@@ -9,6 +9,7 @@
 #include "old_rows.h"
 #include "record/bytes.h"
 #include "record/extensions/flags.h"
+#include "record/extensions/parts.h"
 
 enum { CHANGE_REMOVES = 1, CHANGE_ADDS = 2 };
 
@@ -50,6 +51,15 @@ static leat_status take_group(leat_context *ctx, leat_record *record, leat_bytes
     return LEAT_OK;
 }
 
+/* Returns whether the new row can neither change its group nor give a result. */
+static bool is_unchanged(const struct windows *windows, const struct row *old,
+                         const struct row *new)
+{
+    return windows->drops_same_rows && old->group.data != NULL &&
+           new->group.data != NULL &&leat_bytes_equal(old->totals, new->totals) &&
+           leat_bytes_equal(old->group, new->group);
+}
+
 static leat_status put_row(const struct windows *windows, leat_context *ctx,
                            const leat_record *record, const struct row *old, struct row *row)
 {
@@ -70,6 +80,9 @@ static leat_status put_row(const struct windows *windows, leat_context *ctx,
         return status;
     }
     row->totals = windows_value(windows, ctx, 0, totals);
+    if (is_unchanged(windows, old, row)) {
+        return LEAT_OK;
+    }
     struct total stored = {0};
     total_append(ctx, &stored, row->totals);
     total_append(ctx, &stored, row->group);
@@ -138,6 +151,10 @@ leat_status tables_process_row(const struct windows *windows, leat_context *ctx,
     TRY(stored_check_key(ctx, record->key, "it names the row of a table"));
     TRY(load_row(windows, ctx, record->key, &old));
     TRY(replace_row(windows, ctx, &change, grouped, &old, &new));
+    if (is_unchanged(windows, &old, &new)) {
+        leat_count_filtered(ctx);
+        return LEAT_OK;
+    }
     /* The note on unchanged columns describes the input row, and must not reach the results. */
     if (unchanged_note(&change).data != NULL) {
         scratch_set_header(ctx, &change, UNCHANGED_HEADER, (leat_bytes){0});
@@ -208,6 +225,10 @@ leat_status tables_process_change(const struct windows *windows, leat_context *c
     if (status == LEAT_OK && windows->held != NULL) {
         status = old_rows_report(windows, ctx, change->key, group.stored);
     }
+    leat_bytes old_row = {0};
+    if (status == LEAT_OK) {
+        status = old_rows_find(windows, ctx, change->key, group.stored, &old_row);
+    }
     bool has_row = false;
     if (status == LEAT_OK) {
         status = apply(&group, change->value, &has_row);
@@ -233,5 +254,5 @@ leat_status tables_process_change(const struct windows *windows, leat_context *c
     if (silent) {
         return empty ? results_forget(windows->results, ctx, change->key, 0) : LEAT_OK;
     }
-    return results_forward(windows->results, ctx, &result, 0, group.first);
+    return results_forward_change(windows->results, ctx, &result, old_row, group.first);
 }

@@ -11,6 +11,7 @@
 #include "lineage.h"
 #include "messages.h"
 #include "row_fields.h"
+#include "updates.h"
 #include "windows.h"
 #include "zones.h"
 
@@ -607,16 +608,10 @@ static void add_parts(struct job *job, struct dependent *dependent)
     }
 }
 
-static bool has_ttl(const struct entry *node)
-{
-    const struct entry *ttl = entry_find(entry_find(node, "params"), "ttl");
-    return ttl != NULL && ttl->text != NULL && strpbrk(ttl->text, "123456789$") != NULL;
-}
-
 static void report_node(struct job *job, const struct dependent *dependent)
 {
     const char *name = dependent->node->key;
-    bool expires = dependent->expires || has_ttl(dependent->node);
+    bool expires = dependent->expires || updates_expire(dependent->node);
     LIST(struct leat_sql_dependency) list = {0};
     for (int i = 0; i < dependent->dependencies.count; i++) {
         const struct dependency *dependency = &dependent->dependencies.items[i];

@@ -182,7 +182,7 @@ struct job {
     bool is_local, changes_clocks; /* Its zone is not UTC, and has daylight saving time. */
     uint8_t *spelled_sizes;        /* Private to spellings.c. */
     struct leat_sql_job *host;
-    bool emits_at_commit;  /* The job has SET emit = 'commit'. */
+    const char *emit;      /* This is the value of SET emit, or NULL. */
     bool partitions_joins; /* The job has SET joins = 'partitioned'. */
     bool has_dead_letters;
     bool reads_port_of_view; /* A sink or an operator reads an output such as VIEW.late. */

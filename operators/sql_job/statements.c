@@ -131,12 +131,13 @@ void statements_set_joins(struct job *job, const struct option *option)
 static void set_emit(struct job *job, const struct option *option)
 {
     const char *value = expand_value(job, option);
-    if (option->path.count > 1 || (strcmp(value, "commit") != 0 && strcmp(value, "update") != 0)) {
+    if (option->path.count > 1 || (strcmp(value, "update") != 0 && strcmp(value, "change") != 0 &&
+                                   strcmp(value, "commit") != 0)) {
         refuse(job->tree, option->at,
-               "emit must be 'update' or 'commit'; write SET emit = 'commit' for at most one "
-               "result of a key in a transaction");
+               "emit must be 'update', 'change' or 'commit'; write SET emit = 'commit' for at most "
+               "one result of a key in a transaction");
     }
-    job->emits_at_commit = strcmp(value, "commit") == 0;
+    job->emit = value;
 }
 
 /* Earlier releases applied such a SET only to the timestamps of the records. */

@@ -9,7 +9,10 @@
 void updates_warn_of_streams(struct job *job);
 /** Whether the node takes "emit": "commit". */
 bool updates_can_merge(const struct entry *node);
-/** After all statements: gives the job's `emit` to each such node that has none of its own. */
+/** Whether the node has a `ttl`, or a variable that may give one. */
+bool updates_expire(const struct entry *node);
+/** After all statements: gives the job's `emit` to each such node that has none of its own. Without
+ *  that setting, an aggregate gets "change" unless a reader downstream needs every update. */
 void updates_apply_emit(struct job *job);
 /** Writes "table": false on the queries of streams, so that the plan takes none for a table. */
 void updates_mark_streams(struct job *job);

@@ -68,6 +68,7 @@ leat_add_script_test(engine_patterns LABEL engine COMMAND "${CMAKE_CURRENT_SOURC
 leat_add_script_test(engine_partition_by LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/partition_by.py")
 leat_add_script_test(engine_patterns_live LABEL engine prove COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/patterns.py" Live)
 leat_add_script_test(engine_emit LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/emit.py" Results Failures Plan GoingBack)
+leat_add_script_test(engine_emit_change LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/emit_change.py")
 leat_add_script_test(engine_emit_more LABEL engine prove TIMEOUT 900 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/emit.py" Changes Limits Nexmark)
 leat_add_script_test(engine_partials_more LABEL engine prove TIMEOUT 900
     COMMAND env LEAT_SEEDS=6 LEAT_RECORDS=1500 "${CMAKE_CURRENT_SOURCE_DIR}/partials.py")

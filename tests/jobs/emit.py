@@ -234,7 +234,7 @@ class Plan(Case):
         self.assertEqual(emits(source + views + "SET operators.v_groups.params.emit = 'update';"),
                          {"v_groups": "update", "w_ranks": "commit"})
         job.write_file("job.sql", source + views + "SET emit = 'close';")
-        self.assertIn("emit must be 'update' or 'commit'", job.check(code=2))
+        self.assertIn("emit must be 'update', 'change' or 'commit'", job.check(code=2))
 
 
 class Changes(Case):

@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The kind `emit`: the aggregates without a window get "emit": "commit", and each run may switch some of them back."""
+"""The kind `emit`: the aggregates without a window get "emit": "commit", and each run may switch some of them."""
 import itertools
+import json
 import random
+import re
 from dataclasses import replace
 
 import draw_nodes
@@ -55,6 +57,13 @@ def updating_nodes(topology):
             if node["use"] == "aggregate" and ("x-end" in node or not node["params"].keys() & {"window", "ttl"})]
 
 
+def feeds_ttl(topology, name):
+    """Leat refuses "emit": "change" on such a node."""
+    nodes = topology["operators"] | topology.get("repartitions", {})
+    return any("ttl" in node.get("params", {}) or feeds_ttl(topology, other) for other, node in nodes.items()
+               if re.search(rf'"{name}[".]', json.dumps(node["from"])))
+
+
 def draw_emit_job(seed):
     """Every third job has records that fail, and every fifth has keys that expire."""
     drawing_class = (Drawing, SwarmDrawing)[seed % 2] if seed % 5 else ExpiryDrawing
@@ -68,13 +77,15 @@ class SwitchingJob(harness.Job):
 
     def __init__(self, topology, events):
         super().__init__(topology)
-        self.nodes, self.events = updating_nodes(topology), events
+        self.events = events
+        self.others = {name: ["update"] + ["change"] * 2 * (not feeds_ttl(topology, name)) for name in updating_nodes(topology)}
         self.chance = random.Random(str(topology["operators"].keys()))
 
     def switches(self, command):
-        names = [name for name in self.nodes if command == "run" and self.chance.random() < 0.25]
-        self.events["switches"] += len(names)
-        return [word for name in names for word in ("--set", f"operators.{name}.params.emit=update")]
+        chosen = {name: self.chance.choice(others) for name, others in self.others.items()
+                  if command == "run" and self.chance.random() < 0.5}
+        self.events.update(f"switches to {emit}" for emit in chosen.values())
+        return [word for name, emit in chosen.items() for word in ("--set", f"operators.{name}.params.emit={emit}")]
 
     def call(self, command, *words, **options):
         return super().call(command, *words, *self.switches(command), **options)

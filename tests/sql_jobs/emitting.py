@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Runs a job with SET emit = 'commit' in one of the other ways. A quarter of its runs switches back to 'update'."""
+"""Runs a job with SET emit = 'commit' in one of the other ways. Two runs in five switch to 'update' or 'change'."""
 import splits
 import ways
 
@@ -14,7 +14,7 @@ class Switching:
 
     def __getattr__(self, name):
         if name in ("run", "start"):
-            self.program.environment["EMIT"] = "update" if self.chance.random() < 0.25 else "commit"
+            self.program.environment["EMIT"] = self.chance.choices(("commit", "update", "change"), (3, 1, 1))[0]
         return getattr(self.program, name)
 
 

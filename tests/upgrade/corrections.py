@@ -72,7 +72,14 @@ def joins_in_second_of_deletion(difference):
     return '"unwrap": "debezium"' in json.dumps(difference.topology) and only_lines(lines)(difference)
 
 
+def lacks_repeats(difference):
+    """A job in SQL only lacks rows, and each of them is one that the last release has written more than once."""
+    lines = difference.text.splitlines()
+    return difference.topology is None and all(line.startswith("repeated less often: ") for line in lines)
+
+
 CORRECTIONS = [
+    Correction("a group gives no result if its row is what it was", "rows", lacks_repeats),
     Correction("A record fails if an item of `by` is NULL", "rows", left_out(r"by: .* is NULL")),
     Correction("Behind a duration in `order`, the next duration", "rows", has_two_durations),
     Correction("a row with `ttl` after a sorter expires", "rows", expires_at_the_end),

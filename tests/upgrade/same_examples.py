@@ -82,7 +82,8 @@ def differences(old, new):
     if not re.search(r"^topology (run|topics|try) .*: exit code", new.failures, re.M):
         for kind in ("rows", "topics"):
             before, after = (collections.Counter(getattr(outcome, kind).splitlines()) for outcome in (old, new))
-            lines = [f"missing: {line}" for line in before - after] + [f"new: {line}" for line in after - before]
+            lines = [f"{'repeated less often' if after[line] else 'missing'}: {line}" for line in before - after]
+            lines += [f"new: {line}" for line in after - before]
             if lines:
                 yield found(kind, "\n".join(lines))
 

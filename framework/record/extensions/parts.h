@@ -63,6 +63,8 @@ enum {
     LEAT_PARTS_MAY_DELETE = 1 << 17,
     /* It writes the single item of `by` with the kind that its key suggests. */
     LEAT_PARTS_WRITES_ITEM = 1 << 18,
+    /* It has "emit": "change", so a record that changes no row gives no result. */
+    LEAT_PARTS_ONLY_CHANGES = 1 << 19,
     /* Its key is an identity, so a record fails if `by` gives NULL. That holds for each keyed
      * operator. */
     LEAT_PARTS_NEEDS_KEY = 1 << 24,

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Plan emit: decides how far "emit": "commit" can go without changing the final rows. */
+/* Plan emit: decides how far "emit": "commit" and "change" can go without changing the final rows. */
 #include "base/wording.h"
 #include "record/extensions/notes.h"
 #include "record/sql_lexer.h"
 #include "topology/plan/findings.h"
+
+#include <string.h>
 
 #define EMIT_COMMIT wording_either("emit \"commit\"", "emit = 'commit'")
 
@@ -120,6 +122,29 @@ static void refuse_event_reader(struct planning *planning, uint32_t index)
     }
 }
 
+/* The default of a duration is "0ms", and any duration above 0 has another digit. */
+static bool has_ttl(const struct planning *planning, const struct graph_edge *edge)
+{
+    const struct config_operator *given = planning_given(planning, edge->node);
+    const struct named_value *ttl = given == NULL ? NULL : config_find_param(given, "ttl");
+    return ttl != NULL &&
+           (ttl->value.kind == VALUE_STRING ? strpbrk(ttl->value.text, "123456789") != NULL
+                                            : ttl->value.integer != 0);
+}
+
+static void refuse_expiring_reader(struct planning *planning, uint32_t index)
+{
+    uint32_t reader = find_reader(planning, index, has_ttl);
+    if (reader != GRAPH_NONE) {
+        findings_add(planning, PLAN_ERROR, index, "expiring_reader",
+                     "each result renews the ttl of %s, so with %s a row would expire there "
+                     "although its records go on; %s %s",
+                     findings_words(planning, reader).text,
+                     wording_either("emit \"change\"", "emit = 'change'"),
+                     wording_either("set", "write"), print_emit_update(planning, index).text);
+    }
+}
+
 /* ---- Results that fail ---- */
 
 /* A dry run must have no effect outside the task. It must not read the rows of other keys either,
@@ -221,6 +246,9 @@ void findings_on_emit(struct planning *planning)
     for (uint32_t i = 0; i < planning->graph->node_count; i++) {
         struct graph_node *node = &planning->graph->nodes[i];
         node->emit.in_dry_run = allows_dry_run(planning, i);
+        if (planning_has_part_flag(planning, i, LEAT_PARTS_ONLY_CHANGES)) {
+            refuse_expiring_reader(planning, i);
+        }
         if (planning_has_part_flag(planning, i, LEAT_PARTS_AT_COMMIT) &&
             check_readers(planning, i) && check_failures(planning, i)) {
             refuse_event_reader(planning, i);

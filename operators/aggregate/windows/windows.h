@@ -31,6 +31,8 @@ struct windows {
     int64_t gap, grace, fill_ms;
     leat_zone *zone;        /* NULL = UTC */
     bool update;            /* a result for each record, none at the close */
+    bool only_changes;      /* A result that repeats the row of its key is left out. */
+    bool drops_same_rows;   /* So is the change of a table's row that leaves its arguments alone. */
     leat_bytes lasting_key; /* It is empty unless a group of a table outlasts its rows. */
     uint32_t hash;
     struct columns columns;
