@@ -53,6 +53,8 @@ enum status continuation_postpone(struct task *task, const struct graph_edge *ed
                                   const leat_record *record);
 /** Stores the work of rewrites.h, outside any work item. Its rows get the timestamp `time_ms`. */
 enum status continuations_begin_rewrites(struct task *task, int64_t time_ms, struct error *error);
+/** The same for the row of the node's `lasting_key`. */
+enum status continuations_begin_empty_total(const struct instance *instance, struct error *error);
 /** Loads the first stored continuation into the running work item. Fails on a store error, or if
  *  the entry is missing or damaged. */
 enum status continuation_begin(struct task *task, struct error *error);

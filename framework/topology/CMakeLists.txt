@@ -7,5 +7,5 @@ leat_room(topology
         config/cells.c config/format_keys.c config/formats.c config/queries.c config/registry.c by_advice.c by_hash.c graph_grouping.c time_zone.c graph_keys.c
         plan/descriptors.c plan/fields.c plan/kept_fields.c plan/findings.c plan/flow.c plan/lookups.c plan/make.c plan/origins.c plan/parts.c plan/queries.c plan/quiet.c
         plan/sink_keys.c plan/table_routes.c plan/table_time.c plan/tables.c plan/zones.c
-        config/rows.c config/write.c plan/declared_rows.c plan/emit.c plan/implied.c plan/initial.c plan/new_keys.c plan/unstable.c
+        config/rows.c config/write.c plan/declared_rows.c plan/emit.c plan/implied.c plan/initial.c plan/lasting.c plan/new_keys.c plan/unstable.c
     LINK leat_codec leat_plugin leat_base leat_json Jansson::Jansson)

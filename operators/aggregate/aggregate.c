@@ -331,10 +331,24 @@ static leat_status rewrite_rows(struct aggregate *aggregate, leat_context *ctx,
     return status;
 }
 
+/* The file may have lost its `lasting_key` since the host has asked for this row. */
+static leat_status begin_empty_total(const struct windows *windows, leat_context *ctx,
+                                     const leat_record *cause)
+{
+    if (!leat_bytes_equal(cause->key, windows->lasting_key) || windows->columns.ranking != NULL) {
+        return LEAT_OK;
+    }
+    return windows->columns.table ? tables_begin_empty(windows, ctx, cause)
+                                  : pane_begin_empty(windows, ctx, cause);
+}
+
 static leat_status aggregate_resume(void *self, leat_context *ctx, const leat_record *record,
                                     leat_bytes position)
 {
     const struct aggregate *aggregate = self;
+    if (*(const char *)position.data == CONTINUATION_EMPTY_TOTAL) {
+        return begin_empty_total(&aggregate->windows, ctx, record);
+    }
     if (*(const char *)position.data == CONTINUATION_REWRITE) {
         return rewrite_rows(self, ctx, record, position);
     }

@@ -49,7 +49,7 @@ const leat_param aggregate_parameters[] = {
     {"extend", LEAT_PARAM_BOOL, "false",
      "with table: columns may be appended, and lack each stored row until that changes"},
     {"lasting_key", LEAT_PARAM_STRING, "",
-     "with table: the group of this key has a result even if it has no rows"},
+     "the group of this key has a result even if it has no rows"},
     {"window_key", LEAT_PARAM_BOOL, "false",
      "the key of a result is KEY@START, with the start of its window in ms"},
     {"table", LEAT_PARAM_BOOL, "false",
@@ -161,9 +161,11 @@ static const char *mistake_of_mode(leat_context *ctx, enum window_kind kind)
             "exists; remove one of them",
             "a window does not work on a table; remove params.window, or table = true");
     }
-    if (leat_param_string(ctx, "lasting_key")[0] != 0 && !leat_param_bool(ctx, "table")) {
-        return "`lasting_key` needs \"table\": true, since only then can a group lose its rows; "
-               "remove it, or state `table`";
+    if (leat_param_string(ctx, "lasting_key")[0] != 0 && !leat_param_bool(ctx, "table") &&
+        (kind != WINDOW_NONE || leat_param_int(ctx, "ttl") > 0 ||
+         leat_param_count(ctx, "columns") == 0)) {
+        return "`lasting_key` needs \"table\": true, or `columns` without a window and a `ttl`; "
+               "remove it, or state one of these";
     }
     if (leat_param_int(ctx, "ttl") > 0 && kind != WINDOW_NONE) {
         return "`ttl` does not work with a window, whose state ends when it closes; remove one of "

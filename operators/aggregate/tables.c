@@ -256,3 +256,14 @@ leat_status tables_process_change(const struct windows *windows, leat_context *c
     }
     return results_forward_change(windows->results, ctx, &result, old_row, group.first);
 }
+
+leat_status tables_begin_empty(const struct windows *windows, leat_context *ctx,
+                               const leat_record *cause)
+{
+    struct total change = {0};
+    total_append(ctx, &change, (leat_bytes){&(unsigned char){CHANGE_ADDS}, 1});
+    total_append(ctx, &change, windows_value(windows, ctx, 0, totals_none(ctx, &windows->columns)));
+    leat_record record = *cause;
+    record.value = change.text;
+    return tables_process_change(windows, ctx, &record);
+}

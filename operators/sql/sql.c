@@ -58,6 +58,9 @@ static void declare_ports(const struct sql *sql, leat_context *ctx)
     if (sql->table && statement_maps_rows(&sql->select)) {
         leat_declare_parts(ctx, LEAT_PARTS_MAPS_ROWS, 0);
     }
+    if (sql->table || (sql->select.filter == NULL && sql->select.plain == NULL)) {
+        leat_declare_parts(ctx, LEAT_PARTS_PASSES_ALL, 0);
+    }
     if (!sql->table) {
         leat_declare_parts(ctx, tombstones_parts(&sql->select), 0);
     }

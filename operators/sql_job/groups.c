@@ -229,7 +229,7 @@ static void add_node(struct grouping *grouping)
     if (relation->is_table) {
         entry_set_literal(job->tree, entry_find(node, "params"), "extend", "true");
     }
-    if (relation->is_table && grouping->key.count == 0) {
+    if (grouping->bound == NULL && grouping->key.count == 0) {
         (void)entry_set_text(job->tree, entry_find(node, "params"), "lasting_key", "all");
     }
     if (grouping->calls.count == 0) {

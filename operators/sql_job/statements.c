@@ -197,6 +197,10 @@ void statements_set(struct job *job, const struct option *option)
     if (count == 3 && strcmp(path[2], "order") == 0 && entry_find(node, "order") != NULL) {
         entry_remove(node, "fails_late"); /* The user now states the limit. */
     }
+    if (count == 4 && strcmp(path[3], "ttl") == 0 && names_have(job->generated, path[1]) &&
+        entry_find(node, "params") != NULL) {
+        entry_remove(entry_find(node, "params"), "lasting_key"); /* The total now expires. */
+    }
     if (count == 3 && leat_sql_is_among(path[2], "topic topics")) {
         entry_remove(node, strcmp(path[2], "topic") == 0 ? "topics" : "topic");
         entry_remove(node, "pattern");

@@ -27,6 +27,9 @@ VIEWS = {
               "(SELECT id AS k, customer FROM orders) c WHERE i = customer AND (j = k AND b > 5 OR k = j AND b IS NULL)",
     "whole": "SELECT count(*) AS n, sum(total) AS s, count(DISTINCT customer) AS d, min(total) AS m FROM orders",
     "never": "SELECT count(*) AS n FROM orders WHERE total > 99",
+    "unpaired": "SELECT count(*) AS n, max(name) AS m FROM customers c JOIN closures x ON c.id = x.id + 1",
+    "unread": "SELECT count(*) AS n FROM closures",
+    "again": "SELECT n, count(*) AS m FROM (SELECT count(*) AS n FROM closures UNION ALL SELECT 0 FROM orders) u GROUP BY n",
     "beside": "SELECT name, n FROM (SELECT count(*) + 1 AS n FROM closures) x JOIN customers ON id >= n",
     "counted": "SELECT name, (SELECT 10 - count(*) FROM orders WHERE customer = c.id) AS n FROM customers c",
     "idle": "SELECT name FROM customers c WHERE NOT EXISTS (SELECT * FROM orders o WHERE o.customer = c.id AND total > c.id)",
@@ -102,6 +105,28 @@ class TableViews(harness.TestCase):
             CREATE VIEW v AS SELECT n FROM visits JOIN w FOR SYSTEM_TIME AS OF t USING (id);
             CREATE SINK out FROM v; CREATE SINK shut FROM closures;""")
         self.assertNotIn("emit", self.job.check())
+
+    def test_the_empty_total_comes_first_in_a_sorter(self):
+        self.job.write_file("job.sql", """CREATE SOURCE s (id INT, n INT, t TIMESTAMP, WATERMARK FOR t AS t);
+            CREATE VIEW w AS SELECT id, max(n) AS most, (SELECT count(*) FROM (SELECT DISTINCT n FROM
+                (SELECT id, max(n) AS n FROM s GROUP BY id) i WHERE n > 1) d) AS large FROM s GROUP BY id;
+            CREATE VIEW v AS SELECT s.n, large FROM s JOIN w FOR SYSTEM_TIME AS OF t USING (id); CREATE SINK out FROM v;""")
+        self.job.create_topics(partitions=2)
+        self.job.produce("s", [{"key": "k", "value": {"id": 1, "n": n, "t": f"2024-05-01T09:0{n}:00"}} for n in (1, 2)])
+        self.assertNotIn("level=warn", self.job.run("--close-windows"))
+        self.assertEqual([json.loads(record["value"])["large"] for record in self.job.consume("out")], [0, 1])
+
+    def test_the_total_of_a_stream_has_a_row_if_no_record_may_reach_it(self):
+        self.job.write_file("job.sql", """CREATE SOURCE s (n INT); CREATE SOURCE idle (n INT);
+            CREATE VIEW a AS SELECT count(*) AS n, sum(n) AS s FROM s; CREATE SINK each FROM a;
+            CREATE VIEW b AS SELECT count(*) AS n, sum(n) AS s FROM s WHERE n > 1; CREATE SINK few FROM b;
+            CREATE VIEW c AS SELECT count(*) AS n, sum(n) AS s FROM idle; CREATE SINK none FROM c;""")
+        self.job.create_topics(partitions=3)
+        for n in 1, 2:
+            self.job.produce("s", [{"key": None, "value": {"n": n}}])
+            self.assertNotIn("level=warn", self.job.run())
+        self.assertEqual([[tuple(json.loads(record["value"]).values()) for record in self.job.consume(sink)]
+                          for sink in ("each", "few", "none")], [[(1, 1), (2, 3)], [(0, None), (1, 2)], [(0, None)]])
 
     def test_a_subquery_may_have_qualify(self):
         self.job.write_file("job.sql", SOURCES + """CREATE VIEW v AS SELECT id FROM orders WHERE id NOT IN

@@ -5,7 +5,7 @@ import dataclasses
 import expressions
 from expressions import of_types
 from relations import (BOOLEAN, FINE, INT, INTS, KEYS, LONG, NAMES, NUMBERS, ROW, ROWS, SCALARS, TEXT, TEXTS, TIMESTAMP, Column,
-                       Relation, either, for_duckdb, interval, quoted)
+                       Relation, either, interval, quoted)
 
 WINDOW_COLUMNS = ("window_start", "window_end", "window_time")
 
@@ -105,10 +105,6 @@ class Query:
         if any(source.has_microseconds for source in self.job.sources):
             raise Unfit
 
-    def has_rows(self, rest):
-        withs = f"WITH {', '.join(self.withs)} " * bool(self.withs)
-        return bool(self.job.database.execute(for_duckdb(f"{withs}SELECT 1 {rest} LIMIT 1")).fetchall())
-
     def has_ties(self, relation, columns):
         names = ", ".join(quoted(column.name) for column in columns)
         return bool(self.job.database.execute(f"SELECT 1 FROM {relation.name} GROUP BY {names} HAVING count(*) > 1").fetchall())
@@ -194,9 +190,7 @@ def grouped(query, item, columns, groups, more=(), **traits):
         rest += " GROUP BY " + ", ".join(query.chance.choice(spellings.get(group.sql, (group.sql,))) for group in groups)
     if query.maybe(0.25):
         hidden = expressions.aggregate(query.chance, columns, more)
-        rest += f" HAVING ({expressions.condition(query.chance, [*calls, hidden])})" + " AND count(*) > 0" * (not groups)
-    elif not groups and not query.has_rows(rest):  # A total has no row until a record reaches it.
-        rest += " HAVING count(*) > 0"
+        rest += f" HAVING ({expressions.condition(query.chance, [*calls, hidden])})"
     return query.select(named, columns, rest, groups if traits.get("is_table") else None, **traits)
 
 

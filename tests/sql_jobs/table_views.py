@@ -100,8 +100,13 @@ def exact_call(query, columns):
 
 
 def total(query):
-    """A source has had a record, so its total has a row even if no row is left or has ever passed."""
-    item, columns = query.read(query.pick(lambda relation: relation.is_table and relation.query is None))
+    """It has a row even if no row is left, has ever passed, or has found a partner."""
+    item, columns = table(query) if query.maybe(0.7) else query.read(query.stream())
+    if query.inputs[-1].is_table and query.maybe(0.5):
+        right_item, right = table(query)
+        item += f" JOIN {right_item} ON {on_terms(query, columns, right)}{' AND false' * query.maybe(0.5)}"
+        columns = columns + right
+    columns = plain(columns)
     calls = [expressions.aggregate(query.chance, columns, ()) for _ in range(query.chance.randint(1, 3))]
     return query.select(calls, columns, f"FROM {item}{query.where(columns, 0.8, ['false'] * query.maybe(0.2))}", is_table=True)
 
@@ -257,6 +262,6 @@ def qualified(query):
 
 
 # These count for three seeds in seven.
-CONSTRUCTS = {any_join: 14, join_using: 2, listed_tables: 6, total: 1, join_with_total: 3, subqueries: 24,
+CONSTRUCTS = {any_join: 14, join_using: 2, listed_tables: 6, total: 3, join_with_total: 3, subqueries: 24,
               subqueries_after_groups: 5, distinct_rows: 1.5, union: 3, qualified: 2}
 NAMES = [draw.__name__ for draw in CONSTRUCTS]

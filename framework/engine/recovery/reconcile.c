@@ -7,6 +7,7 @@
 #include "engine/change/task_shape.h"
 #include "engine/keys/key_watch.h"
 #include "engine/recovery/chosen_offset.h"
+#include "engine/recovery/empty_totals.h"
 #include "engine/recovery/file_change.h"
 #include "engine/recovery/replacement.h"
 #include "engine/stores/audit.h"
@@ -490,6 +491,7 @@ static enum status write_claim(struct reconciler *reconciler, bool started, bool
         TRY(task_store_grace(assigned->task, error));
         TRY(try_operators(reconciler, error));
         TRY(task_shape_store_rewrites(assigned, error));
+        TRY(empty_totals_store(reconciler->env, assigned->task, error));
         TRY(task_open_sorters(assigned->task, error));
         return watermark_claim_first(assigned, error);
     }

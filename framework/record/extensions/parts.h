@@ -65,6 +65,10 @@ enum {
     LEAT_PARTS_WRITES_ITEM = 1 << 18,
     /* It has "emit": "change", so a record that changes no row gives no result. */
     LEAT_PARTS_ONLY_CHANGES = 1 << 19,
+    /* It has a `lasting_key`, and writes that key's row at CONTINUATION_EMPTY_TOTAL. */
+    LEAT_PARTS_LASTS = 1 << 20,
+    /* Each record gives a result or a tombstone on its first output. */
+    LEAT_PARTS_PASSES_ALL = 1 << 21,
     /* Its key is an identity, so a record fails if `by` gives NULL. That holds for each keyed
      * operator. */
     LEAT_PARTS_NEEDS_KEY = 1 << 24,

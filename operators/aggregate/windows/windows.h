@@ -33,7 +33,7 @@ struct windows {
     bool update;            /* a result for each record, none at the close */
     bool only_changes;      /* A result that repeats the row of its key is left out. */
     bool drops_same_rows;   /* So is the change of a table's row that leaves its arguments alone. */
-    leat_bytes lasting_key; /* It is empty unless a group of a table outlasts its rows. */
+    leat_bytes lasting_key; /* It is empty unless a group has a result without rows. */
     uint32_t hash;
     struct columns columns;
     struct total *one; /* Room for the totals of one record. */
@@ -127,6 +127,9 @@ int64_t pane_close_time(const struct windows *windows, int64_t time);
 /** Each takes the next record, and those after it that go into the same pane or session. */
 leat_status pane_process(const struct windows *windows, leat_context *ctx,
                          struct arrivals *arrivals);
+/** Without a window: stores and forwards the totals of no records, unless the key has some. */
+leat_status pane_begin_empty(const struct windows *windows, leat_context *ctx,
+                             const leat_record *cause);
 leat_status closing_timer(const struct windows *windows, leat_context *ctx,
                           const leat_timer *timer);
 leat_status session_process(const struct windows *windows, leat_context *ctx,
