@@ -9,6 +9,11 @@
 
 /* These bound the work for one record, however large it is. */
 enum { FIELD_LIMIT = 500, DEPTH_LIMIT = 6 };
+/* A wide row may lack hundreds of columns. After so many fields, each name searches only in the
+   texts whose number is a power of 4. */
+enum { EAGER_FIELDS = 2000 };
+/* After so many distances, a name keeps the most similar one so far. */
+enum { DISTANCE_LIMIT = 600 };
 
 struct search {
     const char *wanted, *wanted_last; /* the whole path, and its last name */
@@ -64,6 +69,7 @@ static void consider(struct search *search)
     size_t whole = leat_similar_distance(search->wanted, search->path);
     size_t last = leat_similar_distance(search->wanted_last, last_name(search->path)) + 3;
     size_t distance = whole < last ? whole : last;
+    search->best->measured++;
     if (search->best->path[0] == 0 || distance < search->best->distance) {
         memcpy(search->best->path, search->path, sizeof search->path);
         search->best->distance = distance;
@@ -119,9 +125,15 @@ static void visit(struct search *search, const leat_json_field *container, int d
 
 bool leat_json_similar(leat_bytes text, const char *name, struct leat_similar *similar)
 {
+    uint32_t number = ++similar->calls;
+    bool is_power = (number & (number - 1)) == 0 && (number & 0x55555555) != 0;
+    if ((similar->visited >= EAGER_FIELDS && !is_power) || similar->measured >= DISTANCE_LIMIT) {
+        return false;
+    }
     const char *wanted = strncmp(name, "$.", 2) == 0 ? name + 2 : name;
     struct search search = {.wanted = wanted, .wanted_last = last_name(wanted), .best = similar};
     leat_json_field root = leat_json_root(text);
     visit(&search, &root, 1);
+    similar->visited += (uint32_t)search.fields;
     return search.improved;
 }
