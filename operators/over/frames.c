@@ -8,7 +8,9 @@
  *   candidate  a preceding row that no later one beats, so it may yet be the min or max of a frame
  *
  * The state always describes the n preceding rows, and the current row is added to the result.
- * A RANGE first drops the rows that are too old. peers.h lets it include later rows of its time.
+ * A RANGE first drops the rows that are too old. Their slots are removed in steps, with this row
+ * and later ones, since one callback holds all its writes in memory. peers.h lets a RANGE include
+ * later rows of its time.
  * docs/internals/stored-formats.md has the bytes.
  */
 #include "frames.h"
@@ -86,26 +88,87 @@ static void put_decimal(unsigned char *to, decimal number)
 /* The slots from `first` up to `end` are in use, the oldest first. */
 struct queue {
     uint64_t first, end;
+    uint64_t first_stored, end_stored; /* In a RANGE, these also include the slots to be removed. */
 };
 
 static struct queue load_queue(leat_context *ctx, leat_bytes name)
 {
     leat_bytes stored = leat_map_find(ctx, MAP, name);
-    uint64_t first = take_number(&stored);
-    return (struct queue){first, take_number(&stored)};
+    struct queue queue;
+    queue.first = take_number(&stored);
+    queue.end = take_number(&stored);
+    queue.first_stored = stored.size > 0 ? take_number(&stored) : queue.first;
+    queue.end_stored = stored.size > 0 ? take_number(&stored) : queue.end;
+    return queue;
 }
 
-static void save_queue(leat_context *ctx, leat_bytes name, struct queue queue)
+static void remove_unused(leat_context *ctx, const struct over_column *column, struct queue *queue)
 {
-    unsigned char stored[2 * NUMBER_BYTES];
-    stored_put(stored, queue.first, NUMBER_BYTES);
-    stored_put(stored + NUMBER_BYTES, queue.end, NUMBER_BYTES);
-    leat_map_put(ctx, MAP, name, stored, sizeof stored);
+    enum { REMOVALS_OF_ROW = 256 };
+    int room = REMOVALS_OF_ROW;
+    for (; queue->first_stored < queue->first && room > 0; room--) {
+        leat_map_remove(ctx, MAP, slot_name(ctx, column, queue->first_stored++));
+    }
+    for (; queue->end_stored > queue->end && room > 0; room--) {
+        leat_map_remove(ctx, MAP, slot_name(ctx, column, --queue->end_stored));
+    }
+}
+
+static void save_queue(leat_context *ctx, const struct over_column *column, leat_bytes name,
+                       struct queue queue)
+{
+    bool has_unused = false;
+    if (column->rows == OVER_BY_TIME) {
+        queue.end_stored = queue.end_stored > queue.end ? queue.end_stored : queue.end;
+        remove_unused(ctx, column, &queue);
+        has_unused = queue.first_stored < queue.first || queue.end_stored > queue.end;
+    }
+    const uint64_t numbers[] = {queue.first, queue.end, queue.first_stored, queue.end_stored};
+    unsigned char stored[4 * NUMBER_BYTES];
+    for (size_t i = 0; i < 4; i++) {
+        stored_put(stored + i * NUMBER_BYTES, numbers[i], NUMBER_BYTES);
+    }
+    leat_map_put(ctx, MAP, name, stored, has_unused ? sizeof stored : sizeof stored / 2);
+}
+
+/* Counts the slots at one end of a queue that have a property, by steps that grow and then halve.
+ * So a few slots take few reads, and a million take about fifty. */
+struct count {
+    uint64_t known, most; /* At least and at most so many have it. */
+    bool has_missed;
+};
+
+/* Returns the distance from that end of the slot to be tested next. */
+static uint64_t next_guess(struct count count)
+{
+    uint64_t half = count.known + (count.most - count.known) / 2;
+    uint64_t farther = count.known + count.known / 2;
+    return count.has_missed || farther >= count.most ? half : farther;
+}
+
+static void note_guess(struct count *count, uint64_t guess, bool has_property)
+{
+    count->known = has_property ? guess + 1 : count->known;
+    count->most = has_property ? count->most : guess;
+    count->has_missed |= !has_property;
 }
 
 static bool is_before_range(const struct over_column *column, uint64_t time_us, uint64_t now_us)
 {
     return now_us - time_us > (uint64_t)column->range_us;
+}
+
+/* Returns the first slot whose row lies within the range. Each slot begins with its time. */
+static uint64_t find_range(leat_context *ctx, const struct over_column *column, struct queue queue,
+                           uint64_t now_us)
+{
+    struct count old = {.most = queue.end - queue.first};
+    while (old.known < old.most) {
+        uint64_t guess = next_guess(old);
+        leat_bytes slot = leat_map_find(ctx, MAP, slot_name(ctx, column, queue.first + guess));
+        note_guess(&old, guess, is_before_range(column, take_number(&slot), now_us));
+    }
+    return queue.first + old.known;
 }
 
 /* ---- lag ---- */
@@ -232,22 +295,25 @@ static leat_status move_range(leat_context *ctx, const struct over_column *colum
 {
     const leat_bytes queue_name = name_of(ctx, column, UINT32_MAX - 1);
     struct queue queue = load_queue(ctx, queue_name);
-    for (; queue.first < queue.end; queue.first++) {
-        leat_bytes name = slot_name(ctx, column, queue.first),
-                   oldest = leat_map_find(ctx, MAP, name);
-        if (!is_before_range(column, take_number(&oldest), time_us)) {
-            break;
-        }
-        TRY(subtract(ctx, column, preceding, oldest));
-        leat_map_remove(ctx, MAP, name);
+    uint64_t first = find_range(ctx, column, queue, time_us);
+    bool adds_anew = queue.end - first < first - queue.first; /* Fewer rows stay than leave. */
+    if (adds_anew) {
+        *preceding = (struct sum){0};
     }
+    for (uint64_t i = adds_anew ? first : queue.first; i < (adds_anew ? queue.end : first); i++) {
+        leat_bytes slot = leat_map_find(ctx, MAP, slot_name(ctx, column, i));
+        (void)take_number(&slot);
+        TRY(adds_anew ? add(ctx, column, preceding, (struct sum){1, take_sum(&slot)})
+                      : subtract(ctx, column, preceding, slot));
+    }
+    queue.first = first;
     if (current.count > 0) {
         unsigned char slot[NUMBER_BYTES + SUM_BYTES];
         stored_put(slot, time_us, NUMBER_BYTES);
         leat_map_put(ctx, MAP, slot_name(ctx, column, queue.end++), slot,
                      NUMBER_BYTES + put_sum(slot + NUMBER_BYTES, current.number));
     }
-    save_queue(ctx, queue_name, queue);
+    save_queue(ctx, column, queue_name, queue);
     return LEAT_OK;
 }
 
@@ -324,9 +390,15 @@ static struct over_row read_candidate(leat_context *ctx, const struct over_colum
 static void add_candidate(leat_context *ctx, struct over_column *column, struct queue *candidates,
                           struct over_row row)
 {
-    while (candidates->end > candidates->first &&
-           beats(ctx, column, row.value, read_candidate(ctx, column, candidates->end - 1).value)) {
-        leat_map_remove(ctx, MAP, slot_name(ctx, column, --candidates->end));
+    struct count beaten = {.most = candidates->end - candidates->first};
+    while (beaten.known < beaten.most) {
+        uint64_t guess = next_guess(beaten);
+        const struct over_row other = read_candidate(ctx, column, candidates->end - 1 - guess);
+        note_guess(&beaten, guess, beats(ctx, column, row.value, other.value));
+    }
+    candidates->end -= beaten.known;
+    for (uint64_t i = 0; column->rows != OVER_BY_TIME && i < beaten.known; i++) {
+        leat_map_remove(ctx, MAP, slot_name(ctx, column, candidates->end + i));
     }
     if (column->rows == OVER_UNBOUNDED && candidates->end > candidates->first) {
         return; /* The better row never leaves the frame. */
@@ -356,10 +428,8 @@ static leat_status advance_extreme(leat_context *ctx, struct over_column *column
     TRY(check_scalar(ctx, column, row.value));
     const leat_bytes name = summary_name(ctx, column);
     struct queue candidates = load_queue(ctx, name); /* The oldest is the best. */
-    while (
-        column->rows == OVER_BY_TIME && candidates.first < candidates.end &&
-        is_before_range(column, read_candidate(ctx, column, candidates.first).number, row.number)) {
-        leat_map_remove(ctx, MAP, slot_name(ctx, column, candidates.first++));
+    if (column->rows == OVER_BY_TIME) {
+        candidates.first = find_range(ctx, column, candidates, row.number);
     }
     struct over_row best = {.value = null_json};
     if (candidates.end > candidates.first) {
@@ -379,7 +449,7 @@ static leat_status advance_extreme(leat_context *ctx, struct over_column *column
     if (!is_null(row.value)) {
         add_candidate(ctx, column, &candidates, row);
     }
-    save_queue(ctx, name, candidates);
+    save_queue(ctx, column, name, candidates);
     return LEAT_OK;
 }
 

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """over in whole jobs: changes against stored state, the end of a run, and a sorter."""
 import json
+import statistics
 import unittest
 
 import harness
@@ -21,6 +22,27 @@ class Jobs(harness.TestCase):
         self.job.produce("in", [{"key": "k", "value": {"x": x}, "timestamp_ms": time_ms}])
         self.assertNotRegex(self.job.run(*words), "level=warn(?!.*new columns count from now on)")
         return json.loads(self.job.consume("out")[-1]["value"])
+
+    def test_many_rows_leave_a_range_in_steps(self):
+        """The values fall, so each is a candidate for the maximum, until the first 3,000 are too old or are beaten."""
+        def stored():
+            return int(self.job.call("state", "count", "o/keyed_items").stdout)
+
+        for time_ms, x in (2003, 0), (1900, 9999):
+            self.job = self.enterContext(harness.Job())
+            self.write([RANGE.format("max(x)", "m"), RANGE.format("sum(x)", "s"), RANGE.format("stddev(x)", "d"), LAG])
+            self.job.create_topics()
+            rows = [(1000, 5000 - i) for i in range(3000)] + [(1500, 7), (time_ms, x)]
+            for more, least, most in (rows, 8000, 9020), ([(2500 + i, i) for i in range(30)], 60, 90):
+                self.job.produce("in", [{"key": "k", "value": {"x": x}, "timestamp_ms": at} for at, x in more])
+                self.job.run()
+                self.assertIn(stored(), range(least, most))
+            rows += more
+            for record in self.job.consume("out")[3000:]:
+                frame = [x for at, x in rows if 0 <= record["timestamp_ms"] - at <= 1000]
+                result = json.loads(record["value"])
+                self.assertEqual((result["m"], result["s"]), (max(frame), sum(frame)))
+                self.assertAlmostEqual(result["d"], statistics.stdev(frame), places=5)
 
     def test_a_column_may_be_appended_and_other_changes_are_refused(self):
         self.write([LAG])
