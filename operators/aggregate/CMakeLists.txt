@@ -3,7 +3,7 @@
 add_library(operators_aggregate STATIC
     arguments.c arrivals.c call.c columns.c declarations.c entries.c equality.c exact.c formulas.c groups.c leaders.c numbers.c
     merged.c old_rows.c
-    parameters.c precisions.c reader.c record_keys.c result_fields.c results.c syntax.c tables.c totals.c ttl.c values.c
+    parameters.c precisions.c reader.c record_keys.c result_fields.c results.c syntax.c tables.c totals.c ttl.c values.c window_values.c
     shared_entries.c time_order.c
     functions/deviation.c functions/distinct.c functions/extremes.c functions/functions.c functions/list_cache.c
     functions/lists.c functions/ordered.c functions/percentile.c functions/ranks.c functions/sorted.c functions/top.c
@@ -30,6 +30,7 @@ if(LEAT_TESTS)
     leat_add_script_test(aggregate_formulas LABEL operator COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_formulas.py")
     leat_add_script_test(aggregate_keywords LABEL operator COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_keywords.py")
     leat_add_script_test(aggregate_groups LABEL operator COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_groups.py")
+    leat_add_script_test(aggregate_window_values LABEL operator COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_window_values.py")
     leat_add_script_test(aggregate_long_lists LABEL operator COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_long_lists.py" LongLists OrderedLists)
     leat_add_script_test(aggregate_long_lists_cost LABEL operator prove COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_long_lists.py" Cost)
     leat_add_script_test(aggregate_forms LABEL operator COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test_forms.py")

@@ -21,6 +21,7 @@
 #include "record_keys.h"
 #include "tables.h"
 #include "ttl.h"
+#include "windows/long_lists.h"
 #include "windows/pane_timers.h"
 
 #include <stdlib.h>
@@ -385,7 +386,7 @@ static const leat_port outputs[] = {
 
 static const leat_store_spec stores[] = {
     {"state", "the record key -> its running result, decimal text", 0},
-    {"windows", "the record key and a time -> what the columns have so far", WINDOWS_FORMAT_SHORT},
+    {"windows", "the record key and a time -> what the columns have so far", LONG_LISTS_FORMAT},
     {"entries", "counted values, long lists, and the results that failed `having`", 1},
     {"touched", EXPIRY_TOUCHED, 0},
     {"settings", EXPIRY_SETTINGS, 0},

@@ -23,6 +23,7 @@ struct entries {
     const struct columns *columns;
     leat_bytes key;
     struct steps *steps;
+    struct window_values *cache; /* It is NULL unless a hopping window closes. */
 };
 
 /** LEAT_ERR_RECORD if a value of the record is too long for an entry. It needs no store. */

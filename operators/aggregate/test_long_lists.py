@@ -90,14 +90,39 @@ class OrderedLists(harness.TestCase):
                 self.expect(results, rows, limit)
                 self.assertEqual(self.stored("n/entries"), [])
 
+    def test_a_list_without_an_order_keeps_the_order_of_its_parts(self):
+        """Each part has a chain and further items. The last record merges two long sessions."""
+        rows = [(10**12 + time, {"x": f'{i:060}",'}) for i, time in enumerate([0, 1500] * 400 + [700])]
+        for params, count in [({"window": "session", "gap": "1s"}, 1), ({"window": "tumbling", "size": "1s"}, 2),
+                              ({"window": "hopping", "size": "2s", "advance": "1s"}, 3),
+                              ({"window": "cumulating", "size": "4s", "advance": "1s"}, 4)]:
+            for first_limit, limit in (1000, 1000), (450, 450), (1000, 100):
+                with self.subTest(params, limit=limit):
+                    columns = ["list(x) AS l", "count(*) AS n"]
+                    self.job = self.enterContext(harness.Job(topology(columns, grace="1m", list_limit=first_limit, **params)))
+                    self.job.create_topics()
+                    self.feed(rows[:-1])
+                    self.assertIn(len(self.stored("n/entries")), range(20, 30))
+                    self.assertEqual(len(json.loads(self.stored("n")[0]["value"])["l"]), 400)
+                    self.job.write(topology(columns, grace="1m", list_limit=limit, **params))
+                    self.feed([rows[-1], (10**12 + 10**6, {})])
+                    results = [json.loads(record["value"]) for record in self.job.consume("out")]
+                    self.assertEqual(len(results), count)
+                    parts = rows[:-1] if params["window"] == "session" else rows
+                    parts = sorted(parts, key=lambda row: row[0] % 10**12 // 1000) + rows[len(parts):]
+                    for result in results:
+                        items = [value["x"] for time, value in parts if result["window_start"] <= time < result["window_end"]]
+                        self.assertEqual((result["l"], result["n"]), (items[:limit], len(items)))
+                    self.assertEqual(self.stored("n/entries"), [])
+
 
 class Cost(unittest.TestCase):
     def test_a_hot_key_is_not_much_dearer(self):
         for call in "list(x)", "set(x)":
             self.assertLess(seconds_for(call, 1), 5 * seconds_for(call, 2000) + 0.1, call)
 
-    def test_an_ordered_list_may_have_any_length(self):
-        for call in "list(x ORDER BY x.n DESC)", "set(x ORDER BY x)":
+    def test_a_list_may_have_any_length(self):
+        for call in "list(x)", "list(x ORDER BY x.n DESC)", "set(x ORDER BY x)":
             self.assertLess(seconds_for(call, 1, list_limit=10**6), 3 * seconds_for(call, 100) + 0.1, call)
 
 

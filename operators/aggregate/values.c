@@ -109,8 +109,22 @@ static leat_status take_listed(struct values *values)
     return LEAT_OK;
 }
 
+static leat_status take_merged(struct values *values)
+{
+    struct merged_value head;
+    if (values->merged.size == 0) {
+        return LEAT_NOT_FOUND;
+    }
+    values->value = values_take_merged(&values->merged, &head);
+    values->count = head.count;
+    return LEAT_OK;
+}
+
 leat_status values_next(struct values *values)
 {
+    if (values->merged.data != NULL) {
+        return take_merged(values);
+    }
     if (values->listed != NULL) {
         return take_listed(values);
     }

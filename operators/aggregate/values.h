@@ -5,6 +5,21 @@
 
 #include "total.h"
 
+/** In memory, each value follows such a head. */
+struct __attribute__((packed)) merged_value {
+    uint64_t count;
+    uint32_t size;
+};
+
+/** Takes the first of the merged values, which are not empty. */
+static inline leat_bytes values_take_merged(leat_bytes *merged, struct merged_value *head)
+{
+    const char *value = (const char *)merged->data + sizeof *head;
+    memcpy(head, merged->data, sizeof *head);
+    *merged = (leat_bytes){value + head->size, merged->size - sizeof *head - head->size};
+    return (leat_bytes){value, head->size};
+}
+
 struct values {
     /* The caller sets these, and leaves the others zero. */
     leat_context *ctx;
@@ -18,6 +33,7 @@ struct values {
     /* Unless this is NULL, it has the values in place of the store, in any order. It is used up. */
     leat_bytes *listed;
     size_t listed_count;
+    leat_bytes merged; /* The same, but in ascending order and with their counts. */
 
     leat_bytes value; /* It lasts until the next one is read. */
     uint64_t count;   /* How often all panes together have the value. */

@@ -2,13 +2,16 @@
 #include "lists.h"
 
 #include "aggregate/syntax.h"
+#include "base/stored.h"
 #include "base/try.h"
 #include "list_cache.h"
+#include "record/base64.h"
 #include "record/bytes.h"
 #include "record/extensions/wording.h"
 #include "record/json/json_escape.h"
 #include "sorted.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 
 /* ---- list ---- */
@@ -55,7 +58,7 @@ static struct list_items items_of(const struct call *call, leat_bytes list)
                             (column->function->traits & DISTINCT) != 0);
 }
 
-static void append_items(leat_context *ctx, struct total *total, leat_bytes more)
+void list_append_items(leat_context *ctx, struct total *total, leat_bytes more)
 {
     if (more.size > 0 && total->text.size > 0) {
         total_append(ctx, total, (leat_bytes){",", 1});
@@ -76,18 +79,90 @@ static leat_status append_fitting(const struct call *call, size_t count, leat_by
             later.size = room == 0 ? 0 : more.ends[room - 1];
         }
     }
-    append_items(call->ctx, call->total, later);
+    list_append_items(call->ctx, call->total, later);
     return LEAT_OK;
+}
+
+/* After the mark, an item of a chain has its four numbers with 16 hexadecimal digits each. */
+enum { CHAIN_DIGITS = 16, CHAIN_SIZE = 1 + 4 * CHAIN_DIGITS };
+
+bool list_read_chain(leat_bytes item, struct list_chain *chain)
+{
+    const char *text = item.data;
+    if (item.size != CHAIN_SIZE || text[0] != LIST_CHAIN_MARK) {
+        return false;
+    }
+    uint64_t numbers[4] = {0};
+    for (size_t i = 0; i + 1 < CHAIN_SIZE; i++) {
+        uint64_t *number = &numbers[i / CHAIN_DIGITS];
+        *number = *number << 4 | (uint64_t)leat_hex_digit(text[i + 1]);
+    }
+    *chain = (struct list_chain){numbers[0], numbers[1], numbers[2], numbers[3]};
+    return true;
+}
+
+void list_append_chain(leat_context *ctx, struct total *total, struct list_chain chain)
+{
+    char text[CHAIN_SIZE + 1];
+    (void)snprintf(text, sizeof text, "%c%016" PRIx64 "%016" PRIx64 "%016" PRIx64 "%016" PRIx64,
+                   LIST_CHAIN_MARK, chain.time, chain.size, chain.count, chain.kept);
+    list_append_items(ctx, total, (leat_bytes){text, CHAIN_SIZE});
+}
+
+/* Returns the number of items in the chains of a list. */
+static uint64_t count_chained(leat_bytes list, bool *has_chain)
+{
+    uint64_t count = 0;
+    struct list_chain chain;
+    for (const char *mark;
+         list.size > 0 && (mark = memchr(list.data, LIST_CHAIN_MARK, list.size)) != NULL;) {
+        list = stored_after(list, (size_t)(mark - (const char *)list.data));
+        const leat_bytes item = list_take_item(&list);
+        count += list_read_chain(item, &chain) ? chain.kept : 0;
+        *has_chain = true;
+    }
+    return count;
+}
+
+/* Cuts a list with chains at the limit. Each chain stays in it, so that its chunks are found. */
+static leat_status cut_chained(const struct call *call)
+{
+    uint64_t room = call->column->limit, left_out = 0;
+    struct total fitting = {.text = {"", 0}};
+    for (leat_bytes rest = call->total->text; rest.size > 0;) {
+        const leat_bytes item = list_take_item(&rest);
+        struct list_chain chain = {.kept = 1};
+        bool is_chain = list_read_chain(item, &chain);
+        uint64_t kept = chain.kept < room ? chain.kept : room;
+        left_out += chain.kept - kept;
+        room -= chain.kept = kept;
+        if (is_chain) {
+            list_append_chain(call->ctx, &fitting, chain);
+        } else if (kept > 0) {
+            list_append_items(call->ctx, &fitting, item);
+        }
+    }
+    call->total->text = fitting.text;
+    call->total->own = fitting.own;
+    call->total->room = fitting.room;
+    return left_out > 0 ? list_cut(call->ctx, call->column, left_out) : LEAT_OK;
 }
 
 leat_status list_add(const struct call *call, const struct total *later)
 {
     leat_bytes list = call->total->text, more = later->text;
+    bool has_chain = false;
+    uint64_t chained = count_chained(list, &has_chain) + count_chained(more, &has_chain);
+    if (has_chain) {
+        list_append_items(call->ctx, call->total, more);
+        return chained + call->total->text.size / 2 < call->column->limit ? LEAT_OK
+                                                                          : cut_chained(call);
+    }
     /* A value and its comma take two bytes at least: short lists need no counting. */
     if (more.size > 0 && (list.size + more.size) / 2 >= call->column->limit) {
         return append_fitting(call, list.size == 0 ? 0 : items_of(call, list).count, more);
     }
-    append_items(call->ctx, call->total, more);
+    list_append_items(call->ctx, call->total, more);
     return LEAT_OK;
 }
 
@@ -157,7 +232,7 @@ leat_status set_add(const struct call *call, const struct total *later)
     for (leat_bytes rest = later->text; rest.size > 0;) {
         leat_bytes item = list_take_item(&rest);
         if (!list_has_item(call->ctx, &known, item)) {
-            append_items(call->ctx, &fresh, item);
+            list_append_items(call->ctx, &fresh, item);
         }
     }
     return fresh.text.size > 0 ? append_fitting(call, known.count, fresh.text) : LEAT_OK;

@@ -5,6 +5,21 @@
 
 #include "aggregate/column.h"
 
+/** In a long list (windows/long_lists.h), one item stands for those of a chain of chunks. */
+struct list_chain {
+    uint64_t time, size, count; /* The chunks have so many bytes and items. */
+    uint64_t kept;              /* So many of them belong to the list. */
+};
+
+/** Such an item begins with this byte, which JSON cannot have. */
+enum { LIST_CHAIN_MARK = 1 };
+
+/** Returns whether the item stands for a chain. */
+bool list_read_chain(leat_bytes item, struct list_chain *chain);
+void list_append_chain(leat_context *ctx, struct total *total, struct list_chain chain);
+/** Appends items, with a comma before them unless they are the first. */
+void list_append_items(leat_context *ctx, struct total *total, leat_bytes more);
+
 leat_status list_add(const struct call *call, const struct total *later);
 leat_status set_add(const struct call *call, const struct total *later);
 char *list_write(const struct call *call, char *at);

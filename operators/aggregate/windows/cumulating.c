@@ -27,7 +27,8 @@ leat_status cumulating_merge(const struct windows *windows, leat_context *ctx, l
         TRY(windows_add(windows, ctx, pane->value, totals));
     }
     if (windows->chunks != NULL) {
-        const struct long_lists lists = {ctx, windows->chunks, &windows->columns, key};
+        const struct long_lists lists = {ctx, windows->chunks, windows->store, &windows->columns,
+                                         key};
         TRY(long_lists_store(lists, totals, total->time, true));
     }
     total->value = windows_value(windows, ctx, 0, totals);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Keeps the cost of a record independent of the length of its list with ORDER BY. Until a window
+ * Keeps the cost of a record independent of the length of its list. Until a window
  * closes, nobody needs that list sorted. So whenever the items in a total have grown to a certain
  * size, they move to the store, and the result sorts them all once.
  *
@@ -11,16 +11,22 @@
  *
  * Chunks also hold repeats and items beyond `list_limit`. They are rewritten without those once
  * they have twice the items that the result is known to need.
+ *
+ * A list without ORDER BY moves its items too, unless it is a set. Their order counts, so each
+ * chain stands at its place among the total's items (functions/lists.h).
  */
 #ifndef LEAT_AGGREGATE_LONG_LISTS_H
 #define LEAT_AGGREGATE_LONG_LISTS_H
 
 #include "aggregate/columns.h"
 
+/** The store `windows` gets this format with its first long list without ORDER BY. */
+enum { LONG_LISTS_FORMAT = 3 };
+
 /** The long lists of one record key. */
 struct long_lists {
     leat_context *ctx;
-    leat_store *store;
+    leat_store *store, *windows; /* The first has the chunks, and the second the totals' format. */
     const struct columns *columns;
     leat_bytes key;
 };

@@ -12,6 +12,7 @@
  */
 #include "pane_closing.h"
 
+#include "aggregate/window_values.h"
 #include "base/try.h"
 #include "cumulating.h"
 #include "old_panes.h"
@@ -28,7 +29,8 @@ enum { TIMER_SWEEP = PANE_TIMER_WINDOW + 1 };
 struct closing {
     struct pane_merge merge; /* of the window that closes */
     int64_t end;             /* of that window */
-    bool has_old;            /* There may be old panes. */
+    struct window_values values;
+    bool has_old; /* There may be old panes. */
 };
 
 /* Both are the ends of windows. */
@@ -63,13 +65,17 @@ void closing_close(struct closing *closing)
 {
     if (closing != NULL) {
         pane_merge_close(&closing->merge);
+        window_values_clear(&closing->values);
         free(closing);
     }
 }
 
-void closing_forget(struct closing *closing)
+void closing_forget(struct closing *closing, int64_t start)
 {
     closing->merge.key.data = NULL;
+    if (start < closing->values.end) {
+        window_values_clear(&closing->values);
+    }
 }
 
 /* ---- Bounds ---- */
@@ -226,7 +232,15 @@ static leat_status add_up(const struct windows *windows, leat_context *ctx,
     for (size_t i = 0; i < count; i++) {
         times[i] = panes[i].time;
     }
-    const struct entries entries = windows_entries(windows, ctx, windows->closing->merge.key);
+    enum { MANY_PANES = 4 }; /* With fewer, merging them again costs as little as the cache. */
+    struct closing *closing = windows->closing;
+    struct entries entries = windows_entries(windows, ctx, closing->merge.key);
+    if (windows->kind == WINDOW_HOPPING && count >= MANY_PANES && !closing->has_old) {
+        window_values_begin(
+            &closing->values, pane_plus(windows, closing->end, -windows->advance), closing->end,
+            pane_plus(windows, pane_window_start(windows, closing->end), windows->advance));
+        entries.cache = &closing->values;
+    }
     return entries_finish(&entries, totals, times, count);
 }
 
@@ -317,6 +331,7 @@ static leat_status finish_window(const struct windows *windows, leat_context *ct
 {
     const struct bounds bounds = {windows->closing->end, INT64_MAX};
     pane_merge_close(&windows->closing->merge);
+    window_values_end(&windows->closing->values);
     int64_t time = PANE_MARK;
     leat_status status = windows->closing->has_old ? look_for_old(windows, ctx) : LEAT_OK;
     status = status == LEAT_OK ? set_sweep(windows, ctx) : status;
@@ -388,7 +403,7 @@ static leat_status adopt(const struct windows *windows, leat_context *ctx, struc
                          int64_t end, leat_bytes key, int64_t now)
 {
     size_t moved_size = 0;
-    closing_forget(windows->closing);
+    closing_forget(windows->closing, INT64_MIN);
     leat_status status = old_panes_move(windows, ctx, key, &moved_size);
     int64_t next_end = pane_plus(windows, end, windows->advance);
     if (moved_size == 0 && !windows->update &&
@@ -403,7 +418,7 @@ static leat_status adopt(const struct windows *windows, leat_context *ctx, struc
 
 static leat_status sweep(const struct windows *windows, leat_context *ctx)
 {
-    closing_forget(windows->closing);
+    closing_forget(windows->closing, INT64_MIN);
     TRY(old_panes_sweep(windows, ctx, &windows->closing->has_old));
     return set_sweep(windows, ctx);
 }

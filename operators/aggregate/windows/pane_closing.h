@@ -5,8 +5,8 @@
 
 #include "windows.h"
 
-/** Call it before a record changes a pane. */
-void closing_forget(struct closing *closing);
+/** Call it before a record changes the pane with this start. INT64_MIN stands for any pane. */
+void closing_forget(struct closing *closing, int64_t start);
 /** For a record that finds no pane. Sets `*found` if the key had old panes, which have moved. */
 leat_status closing_find_old(const struct windows *windows, leat_context *ctx, leat_bytes key,
                              bool *found);

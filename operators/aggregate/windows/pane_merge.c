@@ -107,7 +107,9 @@ static leat_status add_run(struct pane_merge *merge, leat_context *ctx, struct s
         merge->runs = runs != NULL ? runs : merge->runs;
         struct pane *panes = realloc(merge->panes, capacity * sizeof *panes);
         merge->panes = panes != NULL ? panes : merge->panes;
-        if (runs == NULL || panes == NULL) {
+        size_t *heap = realloc(merge->heap, capacity * sizeof *heap);
+        merge->heap = heap != NULL ? heap : merge->heap;
+        if (runs == NULL || panes == NULL || heap == NULL) {
             return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
         }
         merge->run_capacity = capacity;
@@ -184,6 +186,7 @@ static void take_first(struct pane_merge *merge, struct pane_run *run)
     const leat_bytes value = {(const char *)merge->key.data + merge->key.size,
                               run->first.value_size};
     run->taken = true;
+    merge->taken_count++;
     if (run->time == PANE_MARK) {
         merge->mark = value;
     } else {
@@ -191,11 +194,8 @@ static void take_first(struct pane_merge *merge, struct pane_run *run)
     }
 }
 
-/* A window has at most 1,000 runs, and a key is often in most of them. A heap would not pay. */
-leat_status pane_merge_next(struct pane_merge *merge, leat_context *ctx)
+static leat_status next_by_search(struct pane_merge *merge, leat_context *ctx)
 {
-    merge->key = merge->mark = (leat_bytes){0};
-    merge->count = 0;
     size_t least = SIZE_MAX;
     for (size_t i = 0; i < merge->run_count; i++) {
         struct pane_run *run = &merge->runs[i];
@@ -214,6 +214,77 @@ leat_status pane_merge_next(struct pane_merge *merge, leat_context *ctx)
     return LEAT_OK;
 }
 
+/* Of two runs with one key, the earlier one comes first. */
+static bool precedes(const struct pane_merge *merge, size_t one, size_t other)
+{
+    int order = compare_runs(&merge->runs[one], &merge->runs[other]);
+    return order != 0 ? order < 0 : one < other;
+}
+
+static void push(struct pane_merge *merge, size_t run)
+{
+    size_t at = merge->heap_size++;
+    for (; at > 0 && precedes(merge, run, merge->heap[(at - 1) / 2]); at = (at - 1) / 2) {
+        merge->heap[at] = merge->heap[(at - 1) / 2];
+    }
+    merge->heap[at] = run;
+}
+
+/* Moves the first run to the place after the heap. */
+static void pop(struct pane_merge *merge)
+{
+    size_t *heap = merge->heap, size = --merge->heap_size, last = heap[size], at = 0;
+    heap[size] = heap[0];
+    for (size_t child = 1; child < size; at = child, child = 2 * at + 1) {
+        child += child + 1 < size && precedes(merge, heap[child + 1], heap[child]);
+        if (precedes(merge, last, heap[child])) {
+            break;
+        }
+        heap[at] = heap[child];
+    }
+    heap[at] = last;
+}
+
+/* `count` runs follow the heap, and join it if they have a further entry. */
+static leat_status next_by_heap(struct pane_merge *merge, leat_context *ctx, size_t count)
+{
+    for (size_t i = merge->heap_size, end = i + count; i < end; i++) {
+        struct pane_run *run = &merge->runs[merge->heap[i]];
+        TRY(run->taken ? drop_first(merge, ctx, run) : LEAT_OK);
+        if (run->at < run->size) {
+            push(merge, merge->heap[i]);
+        }
+    }
+    while (merge->heap_size > 0 &&
+           (merge->key.data == NULL ||
+            leat_bytes_compare(first_key(&merge->runs[merge->heap[0]]), merge->key) == 0)) {
+        take_first(merge, &merge->runs[merge->heap[0]]);
+        pop(merge);
+    }
+    return LEAT_OK;
+}
+
+/* A heap pays only while a key is in few of the runs. */
+leat_status pane_merge_next(struct pane_merge *merge, leat_context *ctx)
+{
+    enum { RUNS_FOR_EACH_TAKEN = 16 };
+    size_t count = merge->taken_count;
+    bool was_heap = merge->is_heap;
+    merge->is_heap = count > 0 && count * RUNS_FOR_EACH_TAKEN < merge->run_count;
+    merge->key = merge->mark = (leat_bytes){0};
+    merge->count = merge->taken_count = 0;
+    if (!merge->is_heap) {
+        return next_by_search(merge, ctx);
+    }
+    if (!was_heap) {
+        merge->heap_size = 0;
+        for (count = 0; count < merge->run_count; count++) {
+            merge->heap[count] = count;
+        }
+    }
+    return next_by_heap(merge, ctx, count);
+}
+
 void pane_merge_close(struct pane_merge *merge)
 {
     for (size_t i = 0; i < merge->run_count; i++) {
@@ -221,5 +292,6 @@ void pane_merge_close(struct pane_merge *merge)
     }
     free(merge->runs);
     free(merge->panes);
+    free(merge->heap);
     memset(merge, 0, sizeof *merge);
 }

@@ -29,6 +29,10 @@ struct pane_merge {
     leat_bytes to;
     struct pane_run *runs;
     size_t run_count, run_capacity;
+    /* While `is_heap` is set, this has the indexes of the runs with entries as a binary heap. Those
+     * of the current key follow it. */
+    size_t *heap, heap_size, taken_count;
+    bool is_heap;
 };
 
 /** A time and then a record key, in scratch memory: the key of a pane, or that of a timer. */

@@ -20,7 +20,8 @@
 #include "aggregate/results.h"
 #include "record/extensions/emit.h"
 
-/** The store `windows` gets these formats with its first pane, and its first short window. */
+/** The store `windows` gets these formats with its first pane, and its first short window.
+ *  long_lists.h has the next one. */
 enum { WINDOWS_FORMAT_PANES = 1, WINDOWS_FORMAT_SHORT = 2 };
 
 struct windows {
