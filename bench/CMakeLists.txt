@@ -12,6 +12,7 @@ endfunction()
 # The yardstick: no framework code.
 leat_add_bench(raw_pass_through SOURCES raw_pass_through.c raw_loop.c LINK RdKafka::RdKafka)
 leat_add_bench(raw_count SOURCES raw_count.c raw_loop.c LINK RdKafka::RdKafka LMDB::LMDB)
+leat_add_bench(raw_nexmark SOURCES raw_nexmark.c raw_events.c raw_loop.c LINK RdKafka::RdKafka)
 leat_add_bench(raw_sqlite SOURCES raw_sqlite.c raw_outlet.c LINK RdKafka::RdKafka SQLite::SQLite3)
 set(outlets postgresql mysql redis)
 set(clients PostgreSQL::PostgreSQL MariaDB::MariaDB Hiredis::Hiredis)
@@ -39,7 +40,7 @@ leat_add_bench(bench_requests SOURCES requests.c LINK leat_base)
 leat_add_bench(bench_codec SOURCES ../tests/formats/codec_probe.c LINK leat_codec)
 leat_add_bench(bench_task SOURCES task.c LINK leat_task leat_state leat_topology leat_base)
 
-foreach(plugin count_keyed count_members count_plain expiring map_changes sum_in_c)
+foreach(plugin count_keyed count_members count_plain expiring map_changes rules sum_in_c)
     add_library(bench_${plugin} MODULE EXCLUDE_FROM_ALL plugins/${plugin}.c)
     target_link_libraries(bench_${plugin} PRIVATE leat::operator leat_flags)
     set_target_properties(bench_${plugin} PROPERTIES PREFIX "" OUTPUT_NAME ${plugin} SUFFIX ".so"

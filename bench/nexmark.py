@@ -149,12 +149,14 @@ class Nexmark:
         self.start(query, name).expect(RUN_LIMIT_S)
 
     def rows(self, query, name):
-        """What the query has written. Of a table the newest row of each key counts."""
+        """What the query has written. Of a table the newest row of each key counts. `outputs` gets the number of records."""
         records = map(json.loads, output_lines(self.topology, "consume", self.file(query), name, "--until-end",
                                                "--format", "json", "--broker", self.place))
-        if json.loads((FOLDER / f"{query}.json").read_text()).get("x-output") == "table":
-            records = {record["key"]: record for record in records}.values()
-        return collections.Counter(canonical_text(record["value"]) for record in records if record["value"] is not None)
+        is_table = json.loads((FOLDER / f"{query}.json").read_text()).get("x-output") == "table"
+        values, self.outputs = {}, 0
+        for self.outputs, record in enumerate(records, 1):
+            values[record["key"] if is_table else self.outputs] = record["value"]
+        return collections.Counter(canonical_text(value) for value in values.values() if value is not None)
 
     def difference(self, query, name, expected):
         """An empty text, or what is wrong with the query's rows."""
@@ -189,7 +191,7 @@ def measure(bench, place):
     nexmark = Nexmark(bench.programs / "topology", broker.place, bench.work, events)
     expected, million = expected_rows(rows), options.records / 1e6
     print(f"nexmark on {place}: {options.records} events; median of {options.repetitions}\n"
-          f"{'':6}{'k records/s':>12}{'CPU s/M':>10}{'peak MiB':>10}   exact", flush=True)
+          f"{'':6}{'k records/s':>12}{'CPU s/M':>10}{'peak MiB':>10}{'outputs':>10}   exact", flush=True)
     for query in options.only or QUERIES:
         runs, exact = [], True
         for repetition in range(options.repetitions):
@@ -202,7 +204,7 @@ def measure(bench, place):
             runs.append({"rate": options.records / (process.ended - process.began),
                          "cpu": process.cpu / million, "peak_mib": process.peak_mib})
         rate, cpu, peak = (statistics.median(run[figure] for run in runs) for figure in runs[0])
-        print(f"{query:6}{rate / 1e3:12.0f}{cpu:10.2f}{peak:10.0f}   {'yes' if exact else 'NO'}", flush=True)
+        print(f"{query:6}{rate / 1e3:12.0f}{cpu:10.2f}{peak:10.0f}{nexmark.outputs:10}   {'yes' if exact else 'NO'}", flush=True)
         bench.results[f"nexmark {place} {query}"] = runs
 
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Loop: what the two hand-written consume-transform-produce loops share. They are the yardstick
+ * Loop: what the hand-written consume-transform-produce loops share. They are the yardstick
  * that the framework is measured against: plain librdkafka, no framework code, the settings of
  * docs/reference/performance.md.
  *

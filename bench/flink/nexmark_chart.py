@@ -6,6 +6,7 @@ OUTPUT is a file with what `bench/run nexmark --peers` has printed. Its figures 
 docs/reference/performance.md. The chart is always drawn from that table, so the two agree.
 """
 import argparse
+import math
 import re
 import sys
 from pathlib import Path
@@ -16,9 +17,11 @@ CHART = ROOT / "docs/images/nexmark.svg"
 TABLE_ROWS = re.compile(r"(?:^\| q\d+ \|.*\n)+", re.MULTILINE)
 
 # These are the figures of a line of the benchmark, and those that the table keeps, in their order.
-PRINTED = ("rate", "interval", "cpu", "broker_cpu", "jit_percent", "peak_mib", "rows")
+PRINTED = ("rate", "interval", "cpu", "broker_cpu", "jit_percent", "peak_mib", "outputs", "rows")
 COLUMNS = (("leat", "total_cpu"), ("flink", "total_cpu"), ("leat", "merged_cpu"), ("flink", "merged_cpu"),
-           ("leat", "broker_cpu"), ("flink", "broker_cpu"), ("leat", "peak_mib"), ("flink", "peak_mib"))
+           ("leat", "broker_cpu"), ("flink", "broker_cpu"), ("leat", "peak_mib"), ("flink", "peak_mib"),
+           ("leat-2", "total_cpu"))
+UNMEASURED = "none"
 
 SYSTEMS = {"leat": ("Leat", "#1f5f9e"), "flink": ("Flink", "#e08a2e")}
 PANELS = (("total_cpu", "Every update", "CPU s per million events, with the broker"),
@@ -30,6 +33,8 @@ Table = dict[str, dict[tuple[str, str], float]]  # For each query, the value of 
 
 
 def shown(figure: str, value: float) -> str:
+    if math.isnan(value):
+        return UNMEASURED
     return f"{value:.1f}" if figure.endswith("cpu") else f"{value:,.0f}"
 
 
@@ -37,7 +42,7 @@ def read_output(output: str) -> Table:
     if "NOT EXACT" in output:
         raise ValueError("the systems gave different rows in this run")
     table: Table = {}
-    for query, system, numbers in re.findall(r"^(q\d+) +(\S+)((?: +[\d.]+){7})$", output, re.MULTILINE):
+    for query, system, numbers in re.findall(r"^(q\d+) +(\S+)((?: +[\d.]+){8})$", output, re.MULTILINE):
         figures = dict(zip(PRINTED, map(float, numbers.split()), strict=True))
         total, values = figures["cpu"] + figures["broker_cpu"], table.setdefault(query, {})
         values.update({(system, figure): value for figure, value in (figures | {"total_cpu": total}).items()})
@@ -50,7 +55,7 @@ def read_page(page: str) -> Table:
     table: Table = {}
     [rows] = TABLE_ROWS.findall(page)
     for row in rows.splitlines():
-        query, *cells = row.replace(",", "").strip("| ").split(" | ")
+        query, *cells = row.replace(",", "").replace(UNMEASURED, "nan").strip("| ").split(" | ")
         table[query] = dict(zip(COLUMNS, map(float, cells), strict=True))
     return table
 

@@ -18,7 +18,7 @@ import nexmark
 from comparison import Figures, Rows, Runs, delete_topics, in_turn, median, print_ratio, same_rows
 from flink.nexmark_flink import STEADY_FROM, script
 from flink.runner import Flink
-from measure import ROOT, Failure, now, output_lines
+from measure import ROOT, Failure, Process, now, output_lines, transactions_of
 
 QUERIES = nexmark.QUERIES
 JSON_JOBS = {query: json.loads((nexmark.FOLDER / f"{query}.json").read_text()) for query in QUERIES}
@@ -29,22 +29,26 @@ SAME_INTERVAL = ("commit.interval=1s", "commit.records=10000000", "commit.size=1
 RATIOS = (("leat", "flink", "total_cpu"), ("leat-merged", "flink-merged", "total_cpu"),
           ("leat-merged", "flink-best", "total_cpu"), ("leat", "flink", "cpu"), ("leat-merged", "flink-merged", "cpu"),
           ("leat", "flink", "peak_mib"), ("leat", "before", "total_cpu"),
+          ("leat-2", "before-2", "total_cpu"), ("leat-2", "flink", "total_cpu"), ("leat", "loop", "total_cpu"),
           ("json", "json-before", "total_cpu"), ("json-merged", "json-before", "total_cpu"))
 COLUMNS = {"interval": "commit s", "cpu": "CPU s/M", "broker_cpu": "broker s/M", "jit_percent": "JIT %", "peak_mib": "peak MiB"}
+LOOP_QUERIES = ("q0", "q4", "q9")  # raw_nexmark.c has these.
 WARM_UP = ("q20", "q17")
 PARTITIONS = 2
 
 
 class System(NamedTuple):
-    program: str  # This is "leat", "before" or "flink".
+    program: str  # This is "leat", "before", "flink" or "loop".
     in_sql: bool = True
     merged: bool = False
+    workers: int = 1
 
 
 SYSTEMS = {"leat": System("leat"), "flink": System("flink"), "before": System("before"),
            "leat-merged": System("leat", merged=True), "flink-merged": System("flink", merged=True),
            "json": System("leat", in_sql=False), "json-before": System("before", in_sql=False),
-           "json-merged": System("leat", in_sql=False, merged=True)}
+           "json-merged": System("leat", in_sql=False, merged=True),
+           "leat-2": System("leat", workers=2), "before-2": System("before", workers=2), "loop": System("loop")}
 
 
 def write_events(file: Path, number: int) -> None:
@@ -77,10 +81,13 @@ def systems_of(query: str, options: argparse.Namespace) -> list[str]:
     def runs(system: System) -> bool:
         if (system.program == "flink" and not options.peers) or (system.program == "before" and not options.before):
             return False
+        if system.program == "loop":
+            return query in LOOP_QUERIES
         if system.in_sql:
             return query in TABLES or not system.merged
         return bool(options.before and query in TABLES and (not system.merged or merging_settings(query)))
-    return [name for name, system in SYSTEMS.items() if runs(system)]
+    chosen = SYSTEMS.keys() & (options.only or ()) or SYSTEMS.keys()
+    return [name for name, system in SYSTEMS.items() if name == "leat" or (name in chosen and runs(system))]
 
 
 def agree(query: str, system: str, found: Rows, expected: Rows) -> bool:
@@ -89,9 +96,6 @@ def agree(query: str, system: str, found: Rows, expected: Rows) -> bool:
         rows = [json.loads(text) for text in texts.elements()]
         if query == "q19":
             rows = [bid for row in rows for bid in (nexmark.ranked_bids(row) if "bids" in row else [row])]
-        if system == "before":  # The SQL of 0.5.0 has the rank of q19 only in its key, and 15 digits in an average.
-            rows = [{name: float(f"{value:.15g}") if name == "avg_price" else value
-                     for name, value in row.items() if name != "rank_number"} for row in rows]
         return collections.Counter(map(nexmark.canonical, rows))
     if found and found == expected:
         return True
@@ -113,6 +117,7 @@ class Comparison:
             build = ROOT / self.bench.options.before
             leat.topology, leat.folder = build / "topology", source_of(build) / "bench/nexmark"
         settings = [setting for given in self.bench.options.settings or [] for setting in given.split(",")]
+        settings += [f"workers={system.workers}"] * (system.workers > 1)
         if not system.in_sql:
             return leat, settings + (merging_settings(query) if system.merged else [])
         leat.folder /= "sql"
@@ -136,13 +141,27 @@ class Comparison:
                 "interval": seconds / len(re.findall("committed units=[1-9]", process.log.read_text())),
                 "peak_mib": process.peak_mib, "anonymous_mib": process.anonymous_mib}
 
-    def rows(self, query: str, topic: str) -> Rows:
-        """Returns the texts of the results. Of a table, the newest row of each key counts."""
+    def run_loop(self, query: str, name: str) -> Figures:
+        changelog = f"nexmark_{name}-changelog"
+        self.leat.call("topics", "q0", "create", changelog, "--partitions", PARTITIONS, "--set", "cleanup.policy=compact")
+        process = Process([self.bench.programs / "raw_nexmark", query, "--brokers", self.broker.address, "--input", "events",
+                           "--output", name, "--changelog", changelog, "--group", name, "--interval", 1000,
+                           "--records", self.leat.events], self.bench.log(name))
+        process.expect(nexmark.RUN_LIMIT_S)
+        seconds = process.ended - process.began
+        return {"rate": self.leat.events / seconds, "cpu": (process.cpu or 0) / self.leat.events * 1e6, "jit_percent": 0,
+                "interval": seconds / transactions_of(process), "peak_mib": process.peak_mib}
+
+    def rows(self, query: str, topic: str) -> tuple[Rows, int]:
+        """Returns the texts of the results, and the number of records. Of a table, the newest row of each key counts."""
         lines = output_lines(self.leat.topology, "consume", self.leat.file(query), topic, "--until-end", "--broker",
                              self.broker.place, "--format", "key-value" if query in TABLES else "value")
-        if query in TABLES:
-            lines = {key: value for key, _, value in (line.partition("\t") for line in lines)}.values()
-        return collections.Counter(line for line in lines if line.strip())
+        texts: dict[str | int, str] = {}
+        outputs = 0
+        for outputs, line in enumerate(lines, 1):
+            key, _, value = line.partition("\t") if query in TABLES else (outputs, "", line)
+            texts[key] = value
+        return collections.Counter(text for text in texts.values() if text.strip()), outputs
 
     def run(self, query: str, system: System, read: bool) -> tuple[Figures, Rows | None]:
         """The figures of one run, and its rows if they are to be read."""
@@ -151,11 +170,15 @@ class Comparison:
         before = self.broker.cpu()
         if self.flink and system.program == "flink":
             figures = self.flink.run(script(self.flink, query, name), name, system.merged, STEADY_FROM)
+        elif system.program == "loop":
+            figures = self.run_loop(query, name)
         else:
             figures = self.run_leat(query, name, system)
         figures["broker_cpu"] = (self.broker.cpu() - before) / self.leat.events * 1e6
         figures["total_cpu"] = figures["cpu"] + figures["broker_cpu"]
-        rows = self.rows(query, name) if read else None
+        rows = None
+        if read:
+            rows, figures["outputs"] = self.rows(query, name)
         delete_topics(self.bench, self.broker, self.leat.file(query), name, f"nexmark_{name}")
         shutil.rmtree(self.bench.work / "state", ignore_errors=True)
         return figures, rows
@@ -176,16 +199,17 @@ class Comparison:
                 compared.append(rows[system])
                 self.bench.exact &= agree(query, system, rows[system], rows["leat"])
             print(f"{query:5}{system:13}{median(measured, 'rate') / 1e3:12.0f}" +
-                  "".join(f"{median(measured, name):12.2f}" for name in COLUMNS) + f"{rows[system].total():12}", flush=True)
+                  "".join(f"{median(measured, name):12.2f}" for name in COLUMNS) +
+                  f"{measured[0]['outputs']:12.0f}{rows[system].total():12}", flush=True)
         return runs
 
 
 def print_summary(results: dict[str, Runs]) -> None:
     """A query without updates counts in both columns with the same runs."""
-    both = {query: {f"{system}-merged": runs[system] for system in ("leat", "flink") if system in runs} | runs
+    both = {query: {f"{name}-merged": runs[name] for name in ("leat", "flink") if name in runs and query not in TABLES} | runs
             for query, runs in results.items()}
     for runs in both.values():
-        if "flink" in runs:  # Mini-batches slow some queries down, and an expert would then leave them off.
+        if "flink-merged" in runs:  # Mini-batches slow some queries down, and an expert would then leave them off.
             runs["flink-best"] = min(runs["flink"], runs["flink-merged"], key=lambda measured: median(measured, "total_cpu"))
     for ratio in RATIOS:
         print_ratio(both, *ratio)
@@ -196,16 +220,16 @@ def print_summary(results: dict[str, Runs]) -> None:
 
 def measure(bench: Any) -> None:
     options: argparse.Namespace = bench.options
-    queries = options.only or QUERIES
+    queries = [name for name in options.only or () if name not in SYSTEMS] or QUERIES
     if not set(queries) <= set(QUERIES):
-        raise Failure(f"--peers has the queries {', '.join(QUERIES)}")
+        raise Failure(f"--only takes the queries {', '.join(QUERIES)}, and the systems {', '.join(SYSTEMS)}")
     comparison = Comparison(bench)
     try:
         for query in WARM_UP * options.warm_up:
             for system in ("flink" if options.peers else "before", "leat"):
                 comparison.run(query, SYSTEMS[system], read=False)
         print(f"nexmark on kafka: {options.records} events in {PARTITIONS} partitions; median of {options.repetitions}\n{'':18}" +
-              "".join(f"{title:>12}" for title in ("k events/s", *COLUMNS.values(), "rows")), flush=True)
+              "".join(f"{title:>12}" for title in ("k events/s", *COLUMNS.values(), "outputs", "rows")), flush=True)
         results = bench.results["nexmark peers"] = {}
         for query in queries:
             results[query] = comparison.compare(query, options)

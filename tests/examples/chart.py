@@ -24,13 +24,15 @@ def printed():
 
     def run(_query, system, **_):
         n = list(peers.SYSTEMS.values()).index(system) + 1
-        figures = {"rate": n * 1e5, "interval": 1, "cpu": n, "broker_cpu": n / 10, "jit_percent": 9, "peak_mib": n * 500}
+        figures = {"rate": n * 1e5, "interval": 1, "cpu": n, "broker_cpu": n / 10, "jit_percent": 9, "peak_mib": n * 500,
+                   "outputs": 3}
         return figures, collections.Counter("a")
 
     comparison = types.SimpleNamespace(run=run, bench=types.SimpleNamespace(exact=True))
     with contextlib.redirect_stdout(io.StringIO()) as output:
         for query in peers.QUERIES:
-            peers.Comparison.compare(comparison, query, types.SimpleNamespace(peers=True, before="build", repetitions=1))
+            options = types.SimpleNamespace(peers=True, before="build", repetitions=1, only=None)
+            peers.Comparison.compare(comparison, query, options)
     return output.getvalue()
 
 
@@ -41,8 +43,8 @@ class Chart(unittest.TestCase):
 
     def test_a_new_run_replaces_the_table(self):
         page = chart.with_table(PAGE, chart.read_output(printed()))
-        self.assertIn("\n| q19 | 1.1 | 2.2 | 4.4 | 5.5 | 0.1 | 0.2 | 500 | 1,000 |"
-                      "\n| q20 | 1.1 | 2.2 | 1.1 | 2.2 | 0.1 | 0.2 | 500 | 1,000 |\n", page)
+        self.assertIn("\n| q19 | 1.1 | 2.2 | 4.4 | 5.5 | 0.1 | 0.2 | 500 | 1,000 | 9.9 |"
+                      "\n| q20 | 1.1 | 2.2 | 1.1 | 2.2 | 0.1 | 0.2 | 500 | 1,000 | 9.9 |\n", page)
         self.assertEqual(list(chart.read_page(page)), peers.QUERIES)
         self.assertEqual(chart.TABLE_ROWS.sub("", page), chart.TABLE_ROWS.sub("", PAGE))
         self.assertEqual(chart.with_table(PAGE, chart.read_page(PAGE)), PAGE)
