@@ -2,6 +2,7 @@
 #include "expiry.h"
 
 #include "base/try.h"
+#include "record/extensions/work_count.h"
 #include "stored.h"
 
 #include <stdlib.h>
@@ -75,7 +76,7 @@ static bool has_timer_in_time(const struct expiry *expiry, struct entry entry)
 static void remember(const struct expiry *expiry, struct expiry_slot *slot, leat_bytes key,
                      struct entry entry)
 {
-    if (key.size <= SLOT_KEY_LIMIT && expiry->offset != expiry->written_offset &&
+    if (key.size <= SLOT_KEY_LIMIT && *expiry->work_count != expiry->written_work &&
         has_timer_in_time(expiry, entry)) {
         slot->time_ms = entry.time_ms;
         slot->size = (unsigned char)key.size;
@@ -146,8 +147,9 @@ static leat_status cancel_timer(leat_context *ctx, leat_bytes key, struct entry 
 leat_status expiry_open(struct expiry *expiry, leat_context *ctx, leat_store *keys)
 {
     int64_t ttl_ms = leat_param_int(ctx, "ttl"), start_ms = NO_TIME;
-    *expiry = (struct expiry){
-        .ttl_ms = ttl_ms > LIMIT_MS ? LIMIT_MS : ttl_ms, .written_offset = INT64_MIN, .keys = keys};
+    *expiry = (struct expiry){.ttl_ms = ttl_ms > LIMIT_MS ? LIMIT_MS : ttl_ms,
+                              .work_count = leat_extension(ctx, LEAT_WORK_COUNT),
+                              .keys = keys};
     expiry->slots = ttl_ms > 0 ? calloc((size_t)1 << SLOT_BITS, sizeof *expiry->slots) : NULL;
     if (ttl_ms > 0 && expiry->slots == NULL) {
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
@@ -188,11 +190,11 @@ static leat_status settle(struct expiry *expiry, leat_context *ctx)
     int64_t start_ms = NO_TIME;
     TRY(load_start(expiry, &start_ms));
     if ((start_ms != NO_TIME) == (expiry->ttl_ms > 0)) {
-        expiry->settled = expiry->offset != expiry->written_offset;
+        expiry->settled = *expiry->work_count != expiry->written_work;
         expiry->active = expiry->ttl_ms > 0 || !expiry->settled;
         return LEAT_OK;
     }
-    expiry->written_offset = expiry->offset;
+    expiry->written_work = *expiry->work_count;
     return expiry->ttl_ms > 0 ? put_start(expiry, ctx) : leat_remove(expiry->settings, start_key);
 }
 
@@ -201,7 +203,6 @@ leat_status expiry_take_record(struct expiry *expiry, leat_context *ctx, const l
     if (record->timestamp_ms < 0 && expiry->ttl_ms > 0) {
         return leat_fail(ctx, LEAT_ERR_RECORD, "the record has no timestamp; a ttl needs one");
     }
-    expiry->offset = record->offset;
     return expiry->settled ? LEAT_OK : settle(expiry, ctx);
 }
 
@@ -237,7 +238,7 @@ leat_status expiry_touch(struct expiry *expiry, leat_context *ctx, leat_bytes ke
         remember(expiry, slot, key, entry);
         return LEAT_OK;
     }
-    expiry->written_offset = expiry->offset;
+    expiry->written_work = *expiry->work_count;
     return renew(expiry, ctx, key, entry, now, expired_ms);
 }
 

@@ -12,8 +12,8 @@
  *    Without a start nothing expires. So a node without ttl removes the start before all else.
  *  - These timers forward nothing, so no failure downstream can drop one.
  *  - Memory holds only what no undo can take back, so the node may declare LEAT_NODE_NO_CACHE. A
- *    write is undone if its record fails, even after the callback. It is safe once a record with
- *    another offset has come, since all that one input record causes has that record's offset.
+ *    write is undone if its record fails, even after the callback. It is safe once the task has
+ *    gone on to another record or timer (record/extensions/work_count.h).
  */
 #ifndef LEAT_OPERATORS_EXPIRY_H
 #define LEAT_OPERATORS_EXPIRY_H
@@ -32,11 +32,12 @@ enum { EXPIRY_ALIVE = -1 /* in place of the time at which a key has expired */ }
 
 /** Only expiry.c writes it. */
 struct expiry {
-    int64_t ttl_ms;                 /* 0 = for ever */
-    bool active;                    /* Records must go through expiry_take_record. */
-    bool settled;                   /* The start is stored if there is a ttl, and else it is not. */
-    int64_t offset, written_offset; /* of the last record, and of the last one that wrote */
-    struct expiry_slot *slots;      /* With a ttl, the times of some keys. */
+    int64_t ttl_ms;             /* 0 = for ever */
+    bool active;                /* Records must go through expiry_take_record. */
+    bool settled;               /* The start is stored if there is a ttl, and else it is not. */
+    const uint64_t *work_count; /* of the task */
+    uint64_t written_work;      /* that count at the last write, or 0 */
+    struct expiry_slot *slots;  /* With a ttl, the times of some keys. */
     leat_store *keys, *touched, *settings;
 };
 

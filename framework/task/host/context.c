@@ -16,6 +16,7 @@
 #include "base/wording.h"
 #include "plugin/secret_calls.h"
 #include "record/extensions/sightings.h"
+#include "record/extensions/work_count.h"
 #include "task/continuation.h"
 #include "task/failures/crash.h"
 #include "task/failures/record_limits.h"
@@ -763,6 +764,9 @@ static const void *host_extension(leat_context *context, const char *id)
     }
     if (strcmp(id, LEAT_USER_FUNCTIONS) == 0) {
         return &instance_of(context)->task->program->functions;
+    }
+    if (strcmp(id, LEAT_WORK_COUNT) == 0) {
+        return &instance_of(context)->task->work_count;
     }
     return strcmp(id, LEAT_SHARED_PICKS) == 0 ? &instance_of(context)->task->shared
                                               : held_results_extension(instance_of(context), id);

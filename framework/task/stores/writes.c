@@ -367,6 +367,7 @@ void task_end_work(struct task *task)
 void task_begin_work(struct task *task, int64_t wall_ms)
 {
     task_end_work(task);
+    task->work_count += 1;
     task->wall_ms = wall_ms;
     task->short_topic.name = NULL;
     crash_task = task;
