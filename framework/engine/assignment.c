@@ -15,6 +15,7 @@ struct assignment {
     bool stale, resumed;
     struct assigned_task *tasks;
     int counts[TASK_STATE_COUNT];
+    uint64_t changes;
 };
 
 #define TO(state) (1U << (state))
@@ -182,6 +183,7 @@ struct assigned_task *assignment_add(struct assignment *assignment, uint32_t sub
     assigned->next = assignment->tasks;
     assignment->tasks = assigned;
     assignment->counts[TASK_OPENING] += 1;
+    assignment->changes += 1;
     return assigned;
 }
 
@@ -194,6 +196,7 @@ void assignment_remove(struct assignment *assignment, struct assigned_task *assi
     }
     *link = assigned->next;
     assignment->counts[assigned->state] -= 1;
+    assignment->changes += 1;
     gauge_set(&assigned->metrics->phase, PHASE_UNASSIGNED);
     task_destroy(assigned->task);
     free(assigned);
@@ -222,6 +225,7 @@ void assignment_set_state(struct assignment *assignment, struct assigned_task *a
               assigned->task->name);
     assignment->counts[assigned->state] -= 1;
     assignment->counts[state] += 1;
+    assignment->changes += 1;
     assigned->state = state;
     if (state != TASK_FETCHING && state != TASK_SUSPENDED) {
         assigned->is_restored = state == TASK_READY || state == TASK_RUNNING;
@@ -234,6 +238,11 @@ void assignment_set_state(struct assignment *assignment, struct assigned_task *a
 struct assigned_task *assignment_tasks(const struct assignment *assignment)
 {
     return assignment->tasks;
+}
+
+uint64_t assignment_changes(const struct assignment *assignment)
+{
+    return assignment->changes;
 }
 
 bool assignment_has(const struct assignment *assignment, enum task_state state)

@@ -137,6 +137,8 @@ void assignment_set_state(struct assignment *assignment, struct assigned_task *a
 const char *task_state_name(enum task_state state);
 
 struct assigned_task *assignment_tasks(const struct assignment *assignment);
+/** Counts how often a task was added or removed, or has changed its state. */
+uint64_t assignment_changes(const struct assignment *assignment);
 bool assignment_has(const struct assignment *assignment, enum task_state state);
 /** Whether the assignment is stale, or some task is on its way to TASK_RUNNING. */
 bool assignment_needs_recovery(const struct assignment *assignment);

@@ -76,6 +76,8 @@ struct worker_options {
     int64_t sort_lead_size; /* for tests: in place of the 64 MiB of sort_limits.h, unless it is 0 */
     bool summarize_watermarks; /* for tests: as if they did not fit into the offset metadata */
     bool interrupts_always;    /* for tests: as if each timer used up a slice (process.h) */
+    bool never_hands_over;     /* for tests: as if internal_topics.bypass were false */
+    bool handover_is_hasty;    /* for tests: one record fills a queue, and it soon opens again */
     /* For tests: changes the owners that the policy has chosen. It may be NULL. */
     void (*revise_table)(struct placement_table *table, struct random *random);
     enum status (*store_open)(const char *directory, const struct store_options *options,

@@ -27,7 +27,7 @@ enum { FAILURE_LIMIT = 64 }; /* several partitions may each have one at a time *
 struct origin {
     struct assigned_task *assigned;
     const struct input *input; /* NULL for a timer */
-    int64_t offset;            /* of a record */
+    int64_t offset;            /* of a record, or HANDED_OFFSET */
     struct bytes timer;        /* as task_last_timer gives it */
     uint32_t number;           /* of a record in its pack, or 0 */
     bool is_tick;

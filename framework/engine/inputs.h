@@ -141,6 +141,8 @@ enum status inputs_throttle(struct inputs *inputs, const struct input *input, bo
  * record if it is one, and else NULL. */
 void inputs_advance(const struct input *input, const struct broker_record *record,
                     const leat_record *deletion, bool failed);
+/** Counts a record of the hand-over, which moves no offset. */
+void inputs_count_handed(const struct input *input);
 /** Adds the entries on the deletions before `next` to the metadata of that offset, if they fit. */
 void inputs_publish_deletions(const struct input *input, char metadata[BROKER_METADATA_SIZE]);
 /** The broker has committed `next` of each input. */

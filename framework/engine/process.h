@@ -11,6 +11,10 @@
  * A long series of timers runs in *slices* of time. Between two slices the task is *interrupted*:
  * the worker polls and serves its other tasks, while this one takes no record and no watermark. So
  * the task does the same work in the same order, wherever the slices end.
+ *
+ * The records of the hand-over (handover/handover.h) run *nested*: after a record or timer of a
+ * task upstream, or before a commit. Nested work commits only a transaction that is overdue.
+ * Whatever cannot run at once is spilled, and then takes the usual way through its topic.
  */
 #ifndef LEAT_ENGINE_PROCESS_H
 #define LEAT_ENGINE_PROCESS_H
@@ -27,7 +31,8 @@ enum process_urge {
 struct process;
 
 struct process *process_create(struct environment *env, struct inputs *inputs,
-                               struct transaction *transaction, struct failures *failures);
+                               struct transaction *transaction, struct failures *failures,
+                               struct handover *handover);
 void process_destroy(struct process *process);
 
 /** Takes CONSUMER_RECORD, and releases the record when it is done with it. */
@@ -54,6 +59,11 @@ enum status process_advance(struct process *process, struct consumer *consumer,
 const enum process_urge *process_urge(const struct process *process);
 /** Call it before all tasks advance. It resets the urge. */
 void process_begin_advance(struct process *process);
+/** Runs the queued records, and gives their tasks the time of their writers. If `commits`, it also
+ * drains each task (O3), and the caller must commit next. */
+enum status process_hand_over(struct process *process, bool commits, struct error *error);
+/** Commits after process_hand_over, so that nothing is spilled. */
+enum status process_commit(struct process *process, struct error *error);
 /** Whether a slow task (turns.h) has records to run, so that the worker is not idle. */
 bool process_awaits_turn(const struct process *process);
 

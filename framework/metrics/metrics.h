@@ -109,6 +109,8 @@ enum counter {
     COUNTER_CONFLICTS, /* batches that were refused because the sink's position had moved */
     COUNTER_WRITE_US,  /* spent in the sink plugin */
     COUNTER_ADVANCES,  /* A worker has committed work, or has seen those advance that it awaits. */
+    COUNTER_BYPASSING, /* It is 1 while a worker's hand-over is open, and else 0. */
+    COUNTER_SPILLS,
     COUNTER_COUNT
 };
 

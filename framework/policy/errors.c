@@ -10,7 +10,7 @@
 #include <string.h>
 
 #define PREFIX "leat.error."
-enum { ERROR_HEADERS = 11 };
+enum { ERROR_HEADERS = 12 };
 
 struct error_policy {
     const char *component;
@@ -98,7 +98,8 @@ leat_record dead_letter_build(const struct dead_letter *letter, struct arena *ar
         {PREFIX "application", letter->application},
         {PREFIX "topic", letter->from_topic ? record.topic : NULL},
         {PREFIX "partition", letter->from_topic ? partition : NULL},
-        {PREFIX "offset", letter->from_topic ? offset : NULL},
+        {PREFIX "offset", letter->from_topic && record.offset >= 0 ? offset : NULL},
+        {PREFIX "bypass", letter->from_topic && record.offset < 0 ? "handed over in memory" : NULL},
         {PREFIX "record", letter->pack_number > 0 ? number : NULL},
         {PREFIX "attempts", attempts},
         {PREFIX "partial", letter->partial ? "true" : NULL},

@@ -344,6 +344,11 @@ static void print_tasks(struct page *page)
     integer(page, NULL, NULL, counters[COUNTER_ABORTS]);
     family(page, "leat_rebalances_total", "counter", "Assignments by the group.");
     integer(page, NULL, NULL, counters[COUNTER_REBALANCES]);
+    family(page, "leat_bypass", "gauge", "1 while records bypass their repartition topics.");
+    integer(page, NULL, NULL, counters[COUNTER_BYPASSING]);
+    family(page, "leat_bypass_spills_total", "counter",
+           "Times that records had to go back to their repartition topics.");
+    integer(page, NULL, NULL, counters[COUNTER_SPILLS]);
 }
 
 /* ---- The process ---- */

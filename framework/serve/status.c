@@ -398,6 +398,10 @@ void answer_status(const struct view *view, struct buffer *out)
     } else {
         text_print_json(out, (struct bytes){view->no_output.data, view->no_output.size});
     }
+    buffer_format(out, ",\"bypass\":%s",
+                  config->repartition_count == 0                 ? "null"
+                  : view->totals.counters[COUNTER_BYPASSING] > 0 ? "true"
+                                                                 : "false");
     put_job(out, view);
     put_nodes(out, view);
     put_tasks(out, view);

@@ -66,9 +66,9 @@ enum status task_run_record(struct task *task, uint32_t node, const leat_record 
         order_begin_record(task->order, node_times_input(task->times),
                            time.counts ? time.ms : larger(time.ms, 0), record->offset);
     }
-    task_begin_calls(task, record, task->pack_number, NULL);
     leat_record revealed, reduced;
     record = origins_enter_input(task, node, record, &revealed);
+    task_begin_calls(task, task->work->origin, task->pack_number, NULL);
     const leat_record *entering = source_fields_enter(task, node, record, &reduced);
     if (entering != NULL) {
         (void)task_deliver(task, &task->program->graph->nodes[node].outputs[0], entering);

@@ -13,6 +13,9 @@
 #include "leat/operator.h"
 #include "task/time/sort_key.h"
 
+/** This is the offset of a record that has bypassed its repartition topic in memory. */
+enum { HANDED_OFFSET = -1 };
+
 struct route;
 
 struct task_output {

@@ -131,7 +131,7 @@ class Changes(harness.TestCase):
 
         def feed(*times):
             self.job.produce("in", [{"key": "a", "value": {"x": time, "pad": "p" * 99}, "timestamp_ms": time} for time in times])
-            self.job.run()
+            self.job.run(*harness.NO_BYPASS)
 
         write()
         self.job.create_topics()

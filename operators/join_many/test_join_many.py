@@ -168,7 +168,7 @@ class JoinMany(harness.TestCase):
         self.write({"j": join()})
         self.job.create_topics()
         self.feed("a", [("1", row(7)), ("1", row(7)), ("1", row(7, 1)), ("1", row(8)), ("1", row(None)), ("2", None)])
-        self.job.run()
+        self.job.run(*harness.NO_BYPASS)
         self.assertEqual([record["key"] for record in self.job.consume("t-j_left-repartition")], ["7", "7", "7", "8", "8"])
 
     def test_a_row_keeps_the_large_values_that_debezium_leaves_out(self):

@@ -46,7 +46,7 @@ class Carried(harness.TestCase):
         self.job.create_topics()
         for topic, records in topics.items():
             self.job.produce(topic, records)
-        return self.job.run("--close-windows")
+        return self.job.run("--close-windows", *harness.NO_BYPASS)
 
     def rows(self, topic):
         return [json.loads(record["value"])["n"] for record in self.job.consume(topic)]

@@ -45,7 +45,7 @@ class RowFields(harness.TestCase):
         self.job.create_topics("--set", "retention.ms=-1")
         for topic in "u", "s":
             self.job.produce(topic, [{"key": "k", "value": {"k": "k", "r": ROW, "t": 1714554000000}}])
-        self.job.run("--close-windows")
+        self.job.run("--close-windows", *harness.NO_BYPASS)
 
     def undeclared(self, name):
         topics = [word for word in self.job.call("topics", "list").stdout.split()

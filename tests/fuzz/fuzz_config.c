@@ -97,8 +97,9 @@ static void put_setting(void *opaque, const struct config_setting *setting)
         }
         object = json_object_get(object, name);
     }
-    json_t *value =
-        setting->number ? json_integer(strtoll(setting->value, NULL, 10)) : text_of(setting->value);
+    json_t *value = setting->boolean  ? json_boolean(strcmp(setting->value, "true") == 0)
+                    : setting->number ? json_integer(strtoll(setting->value, NULL, 10))
+                                      : text_of(setting->value);
     ensure(json_object_set_new(object, name, value) == 0);
     free(path);
 }

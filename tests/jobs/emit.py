@@ -375,7 +375,7 @@ class Nexmark(unittest.TestCase):
         with tarfile.open(folder / "sample.tar.xz") as archive:
             events = archive.extractfile("events.jsonl").read()
         job.call("produce", "events", "--format", "json", given=events)
-        job.run()
+        job.run(*harness.NO_BYPASS)
         return job, events.count(b"\n")
 
     def assert_bytes(self, query, topic, most):

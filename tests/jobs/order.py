@@ -74,11 +74,13 @@ class Order(Runs):
         letter, = self.job.consume("dead")
         self.assertEqual((letter["key"], json.loads(letter["value"])["v"]), ("a", 2))
         self.assertIn("t-step_by-repartition", json.dumps(letter["headers"]))
+        headers = {header["name"]: header["value"] for header in letter["headers"]}
+        self.assertEqual((headers["leat.error.bypass"], headers.get("leat.error.offset")), ("handed over in memory", None))
         self.assertNotIn("leat.sort", json.dumps(letter["headers"]))
 
     def test_a_released_record_that_stops_the_run_is_kept(self):
         self.start([reading(i, i, i % 3) for i in range(4)], {**BEFORE, "state": "iif(v = 2, json('{'), v)"})
-        self.assertRegex(self.job.run(code=1), r"topic t-step_by-repartition partition \d offset \d")
+        self.assertRegex(self.job.run(code=1), r"topic t-step_by-repartition partition \d \(handed over in memory\): ")
         self.write_step()
         self.job.run()
         self.assertEqual(self.pairs(), [(None, 0), (0, 1), (1, 2), (2, 3)])

@@ -117,7 +117,7 @@ def results_of(app):
 
 
 def letters_of(app):
-    moved = ("leat.error.offset", "leat.error.partition", "leat.error.record")
+    moved = ("leat.error.offset", "leat.error.partition", "leat.error.record", "leat.error.bypass")
     return collections.Counter(json.dumps([record["key"], record["value"], record["timestamp_ms"],
                                            [header for header in record["headers"] if header["name"] not in moved]])
                                for record in read(app, "bad"))

@@ -27,7 +27,7 @@ if(TARGET leat_engine AND TARGET leat_topology AND TARGET leat_plugin AND TARGET
         judge_lookup.c judge_order.c judge_wall.c judge_windows.c chain.c chain_blocks.c chain_front.c chain_lookup.c chain_order.c
         chain_prepare.c chain_wall.c chain_windows.c scenario_windows.c scenario_intents.c scenario_outlets.c scenario_restores.c scenario_standby.c judge_outlets.c
         job.c job_case.c job_world.c drawn_job.c drawn_plan.c drawn_judge.c changed_log.c live_export.c loaded_job.c moved_job.c workers.c
-        placed_job.c sim_placement.c)
+        placed_job.c sim_placement.c handed_job.c sim_handover.c)
     foreach(plugin drawn_plugin lookup_plugin)
         add_library(${plugin} MODULE ${plugin}.c)
         target_link_libraries(${plugin} PRIVATE leat::json leat_flags)
@@ -54,11 +54,12 @@ if(TARGET leat_engine AND TARGET leat_topology AND TARGET leat_plugin AND TARGET
         add_test(NAME simulate_twice COMMAND simulate --twice 1..20)
         add_test(NAME simulate_rollout COMMAND simulate --seeds 24..24)
         add_test(NAME simulate_sticky COMMAND simulate --seeds 22..25 --assignment random)
+        add_test(NAME simulate_bypass COMMAND simulate --seeds 2..8 --bypass on)
         # An import deletes a topic while an assignment with it is on the way.
         add_test(NAME simulate_import COMMAND simulate --seeds 207..207)
         # A store fails while a timer that needs a transaction of its own is put back.
-        add_test(NAME simulate_timer COMMAND simulate --seeds 263684980..263684980 --assignment random)
-        set_tests_properties(simulate simulate_rollout simulate_import simulate_sticky simulate_more simulate_twice simulate_timer
+        add_test(NAME simulate_timer COMMAND simulate --seeds 263684980..263684980 --assignment random --bypass off)
+        set_tests_properties(simulate simulate_rollout simulate_import simulate_sticky simulate_bypass simulate_more simulate_twice simulate_timer
             PROPERTIES LABELS simulation TIMEOUT 900 ENVIRONMENT "ASAN_OPTIONS=abort_on_error=1:detect_leaks=1")
         leat_prove_only(simulate_more)
         set_property(TEST simulate_twice APPEND PROPERTY LABELS history)

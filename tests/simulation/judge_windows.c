@@ -5,6 +5,7 @@
  * is closed when the largest timestamp of all has gone past its end. No timing enters it.
  */
 #include "judge.h"
+#include "sim_handover.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -94,8 +95,11 @@ static void check_windows(struct judge_lists *windows, const char *to, const cha
 {
     struct judge *judge = windows->judge;
     judge->to = to;
-    judge_read(judge, to, check_result, windows);
-    judge_all_read(judge, windows);
+    /* Results that bypass their repartition show only in the windows that they reach. */
+    if (strcmp(to, "out") == 0 || !sim_handover_is_on(judge->scenario->seed)) {
+        judge_read(judge, to, check_result, windows);
+        judge_all_read(judge, windows);
+    }
     judge_changelog(judge, changelog, windows);
     judge_stores(judge, changelog);
 }

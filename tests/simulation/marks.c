@@ -32,6 +32,7 @@ static const struct {
     {"A9: range after all", "the tasks are assigned by"},
     {"A9: topic given up", "placement topic cannot be used"},
     {"A10: table may be lost", "first placement table needs"},
+    {"O4: hand-over spilled", "records go through their"},
     {"blocked for long", "waits for the end of a transaction"},
     {"takeover in R4", "state=fetching"},
     {"takeover in R7", "state=restoring"},

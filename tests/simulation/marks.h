@@ -9,7 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum { MARK_COUNT = 62 };
+enum { MARK_COUNT = 63 };
 
 struct marks {
     int64_t counts[MARK_COUNT];

@@ -11,6 +11,7 @@
 #include "judge.h"
 
 #include "base/hash.h"
+#include "sim_handover.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -174,6 +175,63 @@ static struct judge_lists *check_chains(struct judge *judge, const char *from, c
     return lists;
 }
 
+/* ---- Chains of records that may have bypassed their repartition ---- */
+
+/* Each key has a list for each partition of the source, and the run has chosen how they merge. */
+struct merged_chains {
+    struct judge_lists *routes, *chains;
+};
+
+static struct judge_list *route_of(struct judge_lists *routes, struct bytes key, int32_t partition)
+{
+    char name[JUDGE_TEXT_SIZE];
+    snprintf(name, sizeof name, "%.*s from %d", (int)key.size, (const char *)key.data,
+             (int)partition);
+    return judge_list_of(routes, name);
+}
+
+static bool add_to_route(void *context, const struct broker_record *record)
+{
+    struct judge_lists *routes = context;
+    if (!judge_marked(record->value, CHAIN_BAD) && !judge_marked(record->value, CHAIN_REFUSED)) {
+        judge_list_add(route_of(routes, record->key, routes->judge->partition), record->value);
+    }
+    return true;
+}
+
+/* The checksum of an output shows which partition's next record it is for. */
+static bool check_merged(void *context, const struct broker_record *record)
+{
+    struct merged_chains *merged = context;
+    char key[JUDGE_TEXT_SIZE];
+    judge_copy(key, record->key);
+    struct judge_list *chain = judge_list_of(merged->chains, key);
+    for (int32_t p = 0; p < merged->routes->judge->scenario->partitions; p++) {
+        struct judge_list *route = route_of(merged->routes, record->key, p);
+        char text[CHAIN_TEXT_SIZE];
+        memcpy(text, chain->state, sizeof text);
+        if (route->read < route->count) {
+            chain_next(text, route->items[route->read], strlen(route->items[route->read]));
+        }
+        if (route->read < route->count && bytes_equal(bytes_of(text), record->value)) {
+            judge_list_add(chain, bytes_of(route->items[route->read++]));
+            break;
+        }
+    }
+    return judge_chain_check(merged->chains, record);
+}
+
+static struct judge_lists *check_merged_chains(struct judge *judge)
+{
+    struct merged_chains merged = {judge_lists_make(judge), judge_lists_make(judge)};
+    judge->to = "out";
+    judge_read(judge, "in", add_to_route, merged.routes);
+    judge_read(judge, "out", check_merged, &merged);
+    judge_all_read(judge, merged.routes);
+    judge_lists_free(merged.routes);
+    return merged.chains;
+}
+
 /* ---- Dead letters: in whatever order, for the tasks of several partitions write them ---- */
 
 static bool add_letter(void *context, const struct broker_record *record)
@@ -231,9 +289,12 @@ void oracle_judge(struct scenario *scenario)
         check_copy(judge, "in", "out");
         return;
     }
+    bool may_bypass = scenario->topology == TOPOLOGY_REGROUP && sim_handover_is_on(scenario->seed);
     if (scenario->topology == TOPOLOGY_REGROUP) {
         input = "app-by_key-repartition";
         changelog = "app-by_key-changelog";
+    }
+    if (scenario->topology == TOPOLOGY_REGROUP && !may_bypass) {
         check_copy(judge, "in", input);
     }
     if (scenario->topology == TOPOLOGY_WINDOWS) {
@@ -242,7 +303,8 @@ void oracle_judge(struct scenario *scenario)
                                          : judge_windows)(judge);
         return;
     }
-    struct judge_lists *lists = check_chains(judge, input, "out");
+    struct judge_lists *lists =
+        may_bypass ? check_merged_chains(judge) : check_chains(judge, input, "out");
     judge_changelog(judge, changelog, lists);
     judge_lists_free(lists);
     judge_stores(judge, changelog);

@@ -4,6 +4,7 @@
  * and how its end is judged.
  */
 #include "scenario.h"
+#include "sim_handover.h"
 #include "sim_placement.h"
 #include "sim_registry.h"
 
@@ -165,6 +166,7 @@ static uint32_t make_workers(struct instance *instance, struct life *lives, atom
     struct worker_options options = make_options(instance, ended);
     scenario_interrupt_restores(instance);
     sim_placement_set_policy(&options, scenario->seed);
+    sim_handover_set_options(&options, scenario->seed);
     scenario_start_standby(instance, &options);
     uint32_t count = options.standby == NULL ? scenario->workers : 2 * scenario->workers;
     for (uint32_t i = count; i-- > 0;) {

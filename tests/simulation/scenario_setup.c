@@ -5,6 +5,7 @@
  */
 #include "scenario.h"
 #include "sim_cluster.h"
+#include "sim_handover.h"
 #include "sim_placement.h"
 #include "sim_registry.h"
 
@@ -482,6 +483,9 @@ static void choose_shape(struct scenario *scenario)
                                                TOPOLOGY_WALL, TOPOLOGY_WALL};
     random_init(&scenario->random, scenario->seed ^ 0x5eed);
     scenario->topology = topologies[below(scenario, sizeof topologies / sizeof *topologies)];
+    if (sim_handover_is_on(scenario->seed) && one_in(scenario, 2)) {
+        scenario->topology = TOPOLOGY_REGROUP;
+    }
     scenario->sorts = scenario->seed % 10 == 7;
     if (scenario->seed % 5 == 3 || scenario->sorts) {
         scenario->topology = TOPOLOGY_WINDOWS;

@@ -13,6 +13,7 @@
  */
 #include "changed_log.h"
 #include "drawn_job.h"
+#include "handed_job.h"
 #include "job.h"
 #include "live_export.h"
 #include "loaded_job.h"
@@ -172,6 +173,9 @@ static void run_seed(uint64_t seed, const char *directory, enum scenario_store s
     }
     if (loaded_job_has_seed(seed) && history == NULL && verdict->failure[0] == '\0') {
         loaded_job_run(seed, directory, verbose, verdict);
+    }
+    if (handed_job_has_seed(seed) && history == NULL && verdict->failure[0] == '\0') {
+        handed_job_run(seed, directory, verbose, verdict);
     }
 }
 
@@ -343,8 +347,9 @@ static void finish_child(struct run *run, struct child *child)
     }
     if (!answered || verdict.failure[0] != '\0') {
         static const char *const stores[] = {"", " --store memory", " --store lmdb"};
-        printf("  replay: %s --seed %" PRIu64 "%s --assignment %s --verbose\n", run->program,
-               child->seed, stores[run->store], sim_placement_name(child->seed));
+        printf("  replay: %s --seed %" PRIu64 "%s --assignment %s --bypass %s --verbose\n",
+               run->program, child->seed, stores[run->store], sim_placement_name(child->seed),
+               sim_handover_is_on(child->seed) ? "on" : "off");
     }
     fflush(stdout);
 }
@@ -418,7 +423,8 @@ static _Noreturn void usage(void)
           "       simulate --twice A..B\n"
           "       with --store memory|lmdb: that one in every seed\n"
           "       with --assignment range|sticky|random: likewise; random is sticky with any "
-          "owners\n",
+          "owners\n"
+          "       with --bypass on|off: whether a sole worker hands records over in memory\n",
           stderr);
     exit(2);
 }
@@ -462,6 +468,10 @@ static void read_option(struct run *run, const char *name, const char *value)
         run->store = read_store(value);
     } else if (strcmp(name, "--assignment") == 0) {
         if (!sim_placement_force(value)) {
+            usage();
+        }
+    } else if (strcmp(name, "--bypass") == 0) {
+        if (!sim_handover_force(value)) {
             usage();
         }
     } else if (strcmp(name, "--parallel") == 0) {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "workers.h"
 
+#include "sim_handover.h"
 #include "sim_placement.h"
 #include "sim_store.h"
 
@@ -35,6 +36,7 @@ enum status workers_run(struct instance *instance, struct worker_options options
     options.begun = prepared->begun;
     options.store_open = sim_store_open;
     sim_placement_set_policy(&options, instance->world->options.seed);
+    sim_handover_set_options(&options, instance->world->options.seed);
     for (uint32_t i = count; i-- > 0;) {
         options.recorder = recorder_create(options.program->graph, GRAPH_NONE);
         options.seed = instance->index * 1000 + instance->starts * 2 + i;

@@ -28,6 +28,8 @@ BUILD = pathlib.Path(os.environ.get("LEAT_BUILD", ROOT / "build" / "dev")).resol
 HANG_SECONDS = 120
 # No bound on time holds under a sanitizer.
 TIME_BOUNDS = "LEAT_NO_TIME_BOUNDS" not in os.environ
+# These options of `run` are for a test that looks into a repartition topic, which one worker would bypass.
+NO_BYPASS = ("--set", "internal_topics.bypass=false")
 
 
 def to(topic, key, value, ms=1):

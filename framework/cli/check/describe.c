@@ -573,8 +573,9 @@ struct settings {
 static void describe_setting(void *opaque, const struct config_setting *setting)
 {
     const struct settings *settings = opaque;
-    json_t *value = setting->number ? json_integer(strtoll(setting->value, NULL, 10))
-                                    : json_string(setting->value);
+    json_t *value = setting->boolean  ? json_boolean(strcmp(setting->value, "true") == 0)
+                    : setting->number ? json_integer(strtoll(setting->value, NULL, 10))
+                                      : json_string(setting->value);
     buffer_format(settings->text, "  %s = %s\n", setting->path, setting->value);
     (void)json_object_set_new(settings->json, setting->path, value != NULL ? value : json_null());
 }

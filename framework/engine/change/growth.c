@@ -19,6 +19,7 @@ enum { WAIT_MS = 100 };
 struct checked_topic {
     uint32_t topic; /* This is GRAPH_NONE if a record has chosen it. */
     int32_t chosen_count;
+    bool is_for_time; /* It is a source, and no stateful task of the transaction reads it. */
 };
 
 struct growth {
@@ -28,6 +29,8 @@ struct growth {
     const char **names;
     int32_t *counts;
     bool *is_written; /* By index of graph->topics: the transaction has written to this output. */
+    bool *is_timed;   /* Likewise: the hand-over has passed on the time of this source. */
+    const int32_t *timed_counts;
     const struct route **routes; /* By their number, those that it has written to; else NULL. */
     size_t route_limit;
     bool pending; /* The producer has sent the request. */
@@ -140,6 +143,7 @@ struct growth *growth_create(struct environment *env)
     struct growth *growth = memory_allocate(sizeof *growth);
     growth->env = env;
     growth->is_written = memory_allocate(env->graph->topic_count * sizeof *growth->is_written);
+    growth->is_timed = memory_allocate(env->graph->topic_count * sizeof *growth->is_timed);
     make_room(growth);
     return growth;
 }
@@ -150,6 +154,7 @@ void growth_destroy(struct growth *growth)
     free((void *)growth->names);
     free(growth->counts);
     free(growth->is_written);
+    free(growth->is_timed);
     free((void *)growth->routes);
     free(growth);
 }
@@ -168,6 +173,18 @@ static bool is_in_transaction(const struct assignment *assignment, uint32_t sub_
 void growth_note_output(struct growth *growth, uint32_t topic)
 {
     growth->is_written[topic] = true;
+}
+
+void growth_note_time(struct growth *growth, uint32_t sub_topology, const int32_t *counts)
+{
+    const struct graph *graph = growth->env->graph;
+    const struct graph_sub_topology *sub = &graph->sub_topologies[sub_topology];
+    growth->timed_counts = counts;
+    for (uint32_t t = 0; t < graph->topic_count; t++) {
+        for (uint32_t i = 0; graph->topics[t].role == TOPIC_SOURCE && i < sub->input_count; i++) {
+            growth->is_timed[t] |= growth_feeds_repartition(graph, t, sub->inputs[i]);
+        }
+    }
 }
 
 void growth_note_route(struct growth *growth, const struct route *route)
@@ -205,7 +222,11 @@ void growth_ask(struct growth *growth, const struct assignment *assignment,
              is_in_transaction(assignment, sub))) {
             growth->topics[growth->count] = (struct checked_topic){t};
             growth->names[growth->count++] = graph->topics[t].name;
+        } else if (growth->is_timed[t]) {
+            growth->topics[growth->count] = (struct checked_topic){t, .is_for_time = true};
+            growth->names[growth->count++] = graph->topics[t].name;
         }
+        growth->is_timed[t] = false;
     }
     for (size_t i = 0; i < growth->route_limit; i++) {
         const struct route *route = growth->routes[i];
@@ -253,6 +274,17 @@ static enum status get_counts(struct growth *growth, struct error *error)
     return STATUS_OK;
 }
 
+static enum status check_time(const struct growth *growth, size_t index, struct error *error)
+{
+    int32_t known = growth->timed_counts[growth->topics[index].topic];
+    return growth->counts[index] <= known
+               ? STATUS_OK
+               : error_set(error, STATUS_ABORT, ERROR_OTHER,
+                           "topic %s has grown from %" PRId32 " to %" PRId32
+                           " partitions, so event time waits for the new ones",
+                           growth->names[index], known, growth->counts[index]);
+}
+
 enum status growth_check(struct growth *growth, struct producer *producer,
                          const int32_t *written_counts, struct error *error)
 {
@@ -260,6 +292,10 @@ enum status growth_check(struct growth *growth, struct producer *producer,
     TRY(growth->pending ? await_counts(growth, producer, error) : get_counts(growth, error));
     for (size_t i = 0; i < growth->count; i++) {
         uint32_t topic = growth->topics[i].topic;
+        if (growth->topics[i].is_for_time) {
+            TRY(check_time(growth, i, error));
+            continue;
+        }
         int32_t known = topic == GRAPH_NONE    ? growth->topics[i].chosen_count
                         : is_source(growth, i) ? env->options.topics[topic].partition_count
                                                : written_counts[topic];

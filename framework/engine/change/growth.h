@@ -9,7 +9,8 @@
  * the counts are unchanged then, no producer of those records can have known of more partitions.
  *
  * It counts the outputs too. If one has grown, the transaction is repeated with the new count, so
- * that no writer sends a key back to its former partition.
+ * that no writer sends a key back to its former partition. It is also repeated if the hand-over has
+ * passed on the time of a source that has grown, since that time leaves a partition out.
  */
 #ifndef LEAT_ENGINE_GROWTH_H
 #define LEAT_ENGINE_GROWTH_H
@@ -44,6 +45,9 @@ void growth_destroy(struct growth *growth);
 void growth_note_output(struct growth *growth, uint32_t topic);
 /** The same for a topic that a record has chosen. */
 void growth_note_route(struct growth *growth, const struct route *route);
+/** Notes that the transaction has used the time of the sources upstream of a sub-topology, which
+ *  holds only while they have these partition counts, by topic. The counts outlast `growth`. */
+void growth_note_time(struct growth *growth, uint32_t sub_topology, const int32_t *counts);
 /** Forgets those topics, as routes_forget does. */
 void growth_forget_routes(struct growth *growth);
 /** Requests the partition counts of the transaction's outputs and of the sources of its stateful

@@ -13,7 +13,12 @@
 #include "engine/assignment.h"
 
 /** How many halves of the budget may be used before the shares apply. */
-enum page_limit { PAGES_HALF_BUDGET = 1, PAGES_WHOLE_BUDGET = 2, PAGES_TWICE_BUDGET = 4 };
+enum page_limit {
+    PAGES_HALF_BUDGET = 1,
+    PAGES_WHOLE_BUDGET = 2,
+    PAGES_OVER_BUDGET = 3,
+    PAGES_TWICE_BUDGET = 4
+};
 
 static inline size_t page_memory_of(const struct assigned_task *assigned)
 {

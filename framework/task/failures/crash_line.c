@@ -67,7 +67,11 @@ static void add_record(struct crash_line *line, const struct task *task)
     crash_line_add(line, " at topic ");
     crash_line_add(line, subject->topic);
     add_named_number(line, " partition ", task->partition);
-    add_named_number(line, " offset ", subject->offset);
+    if (subject->offset == HANDED_OFFSET) {
+        crash_line_add(line, " (handed over in memory)");
+    } else {
+        add_named_number(line, " offset ", subject->offset);
+    }
     if (subject->pack_number > 0) {
         add_named_number(line, " record ", subject->pack_number);
     }

@@ -85,6 +85,14 @@ static uint64_t identify_place(const struct task *task, const char *topic, int64
     return add_number(add_number(hash, (uint64_t)offset), number);
 }
 
+/* A record that has bypassed its repartition has no offset. It comes from that topic the next time,
+   so only its contents show that it is the same. */
+static uint64_t identify_contents(const struct task *task, const leat_record *record)
+{
+    uint64_t hash = identify_place(task, record->topic, HANDED_OFFSET, 0);
+    return add_bytes(add_bytes(hash, record->key), record->value);
+}
+
 static uint64_t identify_timer(const struct task *task)
 {
     leat_timer timer;
@@ -105,17 +113,18 @@ static uint64_t identify(const struct task *task)
     if (subject->held != NULL) {
         return add_bytes(add_text(0, task->name), subject->held->key);
     }
-    uint64_t hash = identify_place(task, subject->topic, subject->offset, subject->pack_number);
-    if (work->continuation != NULL) {
-        return add_bytes(hash, (leat_bytes){work->timer.data, work->timer.size});
-    }
     if (work->released != NULL) {
         const struct sort_item *item = work->released;
+        uint64_t hash = identify_contents(task, &item->record);
+        if (work->continuation != NULL) {
+            return add_bytes(hash, (leat_bytes){work->timer.data, work->timer.size});
+        }
         hash = add_number(hash, work->releasing->graph_node->name_hash);
-        hash = add_bytes(hash, (leat_bytes){item->key.origin, item->key.origin_size});
-        return add_bytes(add_bytes(hash, item->record.key), item->record.value);
+        return add_bytes(hash, (leat_bytes){item->key.origin, item->key.origin_size});
     }
-    return hash;
+    return subject->offset == HANDED_OFFSET && work->origin != NULL
+               ? identify_contents(task, work->origin)
+               : identify_place(task, subject->topic, subject->offset, subject->pack_number);
 }
 
 /* ---- Meeting a note ---- */
@@ -154,13 +163,18 @@ static struct note *find_call(const struct crash_site *site, unsigned notes)
 
 bool crash_notes_name_record(const struct task *task, const leat_record *record)
 {
-    return notes_of(identify_place(task, record->topic, record->offset, task->pack_number)) != 0;
+    return (notes_of(identify_place(task, record->topic, record->offset, task->pack_number)) |
+            notes_of(identify_contents(task, record))) != 0;
 }
 
 void crash_notes_find(struct task *task)
 {
-    task->work->crashes.identity = identify(task);
-    task->work->crashes.notes = notes_of(task->work->crashes.identity);
+    struct work *work = task->work;
+    work->crashes.identity = identify(task);
+    work->crashes.notes = notes_of(work->crashes.identity);
+    if (work->origin != NULL && work->released == NULL) {
+        work->crashes.notes |= notes_of(identify_contents(task, work->origin));
+    }
 }
 
 bool crash_notes_name_work(const struct task *task)
@@ -269,7 +283,8 @@ struct crash_count crash_notes_add(const struct crash_site *site, const char *ca
 {
     uint64_t work = identify_site(site);
     history.open = atomic_load(&crash_notes_open);
-    struct note *note = find_call(site, notes_of(work));
+    unsigned met = site->number == CRASH_CALL_DECODE ? 0 : site->task->work->crashes.notes;
+    struct note *note = find_call(site, notes_of(work) | met);
     note = note != NULL ? note : new_note();
     bool is_too_many = count_in_time();
     count_for_node(site->node->name_hash);

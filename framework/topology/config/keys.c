@@ -301,6 +301,12 @@ static const struct config_key internal_keys[] = {
      .type = KEY_SETTINGS,
      MEMBER(struct config, internal_topics.properties),
      .summary = "topic settings of changelogs and repartitions when they are created"},
+    {.name = "bypass",
+     .type = KEY_BOOLEAN,
+     .default_text = "true",
+     MEMBER(struct config, internal_topics.bypass),
+     .summary = "a worker that runs all tasks passes records on in memory, and not through the "
+                "repartition topics; `false` is for diagnosis"},
     {0}};
 
 static const struct config_key row_keys[] = {

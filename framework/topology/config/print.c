@@ -64,11 +64,14 @@ static void print_scalar(const struct printer *printer, const char *path,
         config_key_format(KEY_INTEGER, number_of(printer->base, key), text, sizeof text);
         number = choice->name == NULL;
         value = number ? text : choice->name;
+    } else if (key->type == KEY_BOOLEAN) {
+        value = number_of(printer->base, key) ? "true" : "false";
     } else {
         config_key_format(key->type, number_of(printer->base, key), text, sizeof text);
     }
     if (value != NULL) { /* else it is not set, and has no default */
-        printer->visit(printer->opaque, &(struct config_setting){path, value, number});
+        printer->visit(printer->opaque,
+                       &(struct config_setting){path, value, number, key->type == KEY_BOOLEAN});
     }
 }
 

@@ -116,13 +116,11 @@ static void must_say(const char *wanted)
     cr_assert_not_null(strstr(here.out, wanted), "%s\n%s", here.out, here.err);
 }
 
-/* The words are one pack, or two if a commit has fallen between the two lines. */
+/* The words have bypassed their topic. */
 static bool says_words_are_read(void)
 {
     return strstr(here.out,
-                  "\nby_word     0          1           1           0       -       one\n") ||
-           strstr(here.out,
-                  "\nby_word     0          2           2           0       -       one\n");
+                  "\nby_word     0          0           0           0       -       one\n") != NULL;
 }
 
 Test(position_commands, lag_tells_what_was_never_committed_from_what_is_read)

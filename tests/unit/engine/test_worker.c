@@ -344,6 +344,7 @@ static void create(const char *nodes, int32_t partitions)
                                       .broker = &wrapper,
                                       .clock = clock_system(),
                                       .until_end = true,
+                                      .never_hands_over = true,
                                       .stop = &stop,
                                       .store_open = store_lmdb_open};
 }
