@@ -6,6 +6,7 @@
 #include "base/status.h"
 #include "base/wording.h"
 #include "record/extensions/sightings.h"
+#include "record/name_index.h"
 
 #include <pthread.h>
 #include <stdio.h>
@@ -26,12 +27,16 @@ struct warnings {
     pthread_mutex_t lock;
     struct warning *items;
     size_t count;
-    struct warnings *log; /* See warnings_log_through. */
+    struct leat_name_index by_id; /* A wide row has an id for each column that it lacks. */
+    struct warnings *log;         /* See warnings_log_through. */
 };
 
 struct warnings *warnings_create(void)
 {
     struct warnings *warnings = memory_allocate(sizeof *warnings);
+    size_t slots = leat_name_index_slots(WARNINGS_ID_LIMIT + 1);
+    warnings->by_id =
+        leat_name_index_of(memory_allocate(slots * sizeof(uint32_t)), WARNINGS_ID_LIMIT + 1);
     ensure(pthread_mutex_init(&warnings->lock, NULL) == 0);
     return warnings;
 }
@@ -47,6 +52,7 @@ void warnings_destroy(struct warnings *warnings)
         free(warnings->items[i].text);
     }
     free(warnings->items);
+    free(warnings->by_id.slots);
     pthread_mutex_destroy(&warnings->lock);
     free(warnings);
 }
@@ -58,7 +64,9 @@ void warnings_log_through(struct warnings *warnings, struct warnings *log)
 
 static struct warning *find(struct warnings *warnings, const char *node, const char *id)
 {
-    for (size_t i = 0; i < warnings->count; i++) {
+    size_t i = 0;
+    for (uint32_t search = leat_name_hash((leat_bytes){id, strlen(id)});
+         leat_name_index_next(warnings->by_id, &search, &i);) {
         struct warning *warning = &warnings->items[i];
         if (strcmp(warning->id, id) == 0 && strcmp(warning->node, node) == 0) {
             return warning;
@@ -69,6 +77,8 @@ static struct warning *find(struct warnings *warnings, const char *node, const c
 
 static struct warning *add(struct warnings *warnings, const char *node, const char *id)
 {
+    ensure(warnings->count <= WARNINGS_ID_LIMIT);
+    leat_name_index_add(warnings->by_id, (leat_bytes){id, strlen(id)}, warnings->count);
     warnings->items =
         memory_resize(warnings->items, (warnings->count + 1) * sizeof *warnings->items);
     struct warning *warning = &warnings->items[warnings->count++];

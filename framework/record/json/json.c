@@ -23,6 +23,10 @@
 #define USUALLY(condition) __builtin_expect(condition, 1)
 
 enum { SCAN_DEPTH = 128 };
+/* A name with escapes is found by its hash if it fits into this many bytes. */
+enum { PLAIN_NAME_SIZE = 512 };
+/* A list of fields gets an index between these lengths. The limit is a power of 2. */
+enum { MANY_FIELDS = 24, INDEXED_FIELDS_LIMIT = 2048 };
 
 struct scan {
     const char *end;
@@ -426,6 +430,18 @@ static HOT int match_fields(const struct scan *scan, leat_bytes name, int depth,
     return matches;
 }
 
+/* Gives the scanned value to a field that has matched its name, and ends the search for it. */
+static HOT void settle_field(const struct scan *scan, const char *start, const char *behind,
+                             int depth, leat_json_field *field)
+{
+    if (field->depth == -depth) {
+        describe(scan, start, behind, field);
+    }
+    if (field->depth == -depth || field->depth == depth + 1) {
+        field->depth = 0;
+    }
+}
+
 /* A field whose name was met is never looked for again, so the first of two members counts. */
 static const char *search_object(struct scan *scan, const char *at, int depth,
                                  leat_json_field *fields, size_t count)
@@ -443,14 +459,56 @@ static const char *search_object(struct scan *scan, const char *at, int depth,
                  ? search_object(scan, start, depth + 1, fields, count)
                  : scan_value(scan, start, end, depth);
         for (size_t i = 0; matches != 0 && at != NULL && i < count; i++) {
-            if (fields[i].depth == -depth) {
-                describe(scan, start, at, &fields[i]);
-            }
-            if (fields[i].depth == -depth || fields[i].depth == depth + 1) {
-                fields[i].depth = 0;
-            }
+            settle_field(scan, start, at, depth, &fields[i]);
         }
         at = scan_onward(scan, at, end, '}', &more);
+    }
+    return at;
+}
+
+static uint32_t hash_of_member(const struct scan *scan, leat_bytes name, bool *is_known)
+{
+    char plain[PLAIN_NAME_SIZE];
+    bool escaped = scan->escape >= (const char *)name.data;
+    *is_known = !escaped || name.size <= sizeof plain;
+    return leat_name_hash(
+        escaped && *is_known ? (leat_bytes){plain, leat_json_unescape(name, plain)} : name);
+}
+
+/* The same for the outermost object and many fields, which are found by their first parts. */
+__attribute__((noinline)) static const char *search_by_index(struct scan *scan, const char *at,
+                                                             leat_json_field *fields, size_t count)
+{
+    uint32_t slots[2 * INDEXED_FIELDS_LIMIT];
+    memset(slots, 0, leat_name_index_slots(count) * sizeof *slots);
+    const struct leat_name_index index = leat_name_index_of(slots, count);
+    for (size_t i = 0; i < count; i++) {
+        leat_name_index_add(index, (leat_bytes){fields[i].part, fields[i].part_size}, i);
+    }
+    bool more;
+    for (at = scan_open(scan, at, 1, '}', &more); more;) {
+        leat_bytes name;
+        const char *start = scan_name(scan, at, scan->end, &name);
+        if (start == NULL) {
+            return NULL;
+        }
+        bool is_known;
+        uint32_t hash = hash_of_member(scan, name, &is_known), search = hash;
+        int matches = is_known ? 0 : match_fields(scan, name, 1, fields, count);
+        size_t i = 0;
+        while (is_known && leat_name_index_next(index, &search, &i)) {
+            matches |= match_fields(scan, name, 1, &fields[i], 1);
+        }
+        at = (matches & DEEPER) != 0 && is_at(start, scan->end, '{')
+                 ? search_object(scan, start, 2, fields, count)
+                 : scan_value(scan, start, scan->end, 1);
+        for (search = hash; at != NULL && leat_name_index_next(index, &search, &i);) {
+            settle_field(scan, start, at, 1, &fields[i]);
+        }
+        for (i = 0; !is_known && at != NULL && i < count; i++) {
+            settle_field(scan, start, at, 1, &fields[i]);
+        }
+        at = scan_onward(scan, at, scan->end, '}', &more);
     }
     return at;
 }
@@ -519,7 +577,7 @@ static HOT struct leat_json_pick *find_child(const struct leat_json_pick *parent
 static struct leat_json_pick *find_escaped_child(const struct leat_json_pick *parent,
                                                  leat_bytes name)
 {
-    char plain[512];
+    char plain[PLAIN_NAME_SIZE];
     if (name.size <= sizeof plain) {
         return find_child(parent, (leat_bytes){plain, leat_json_unescape(name, plain)});
     }
@@ -668,9 +726,11 @@ const char *leat_json_scan(leat_bytes text, leat_json_field *fields, size_t coun
         next_part(&fields[i], fields[i].name);
     }
     const char *start = scan_space(&scan, text.data, scan.end);
-    const char *behind = count > 0 && is_at(start, scan.end, '{')
+    const char *behind = count == 0 || !is_at(start, scan.end, '{')
+                             ? scan_value(&scan, start, scan.end, 0)
+                         : count < MANY_FIELDS || count > INDEXED_FIELDS_LIMIT
                              ? search_object(&scan, start, 1, fields, count)
-                             : scan_value(&scan, start, scan.end, 0);
+                             : search_by_index(&scan, start, fields, count);
     return scan_finish(&scan, text, behind, at);
 }
 

@@ -261,3 +261,27 @@ Test(json_layouts, each_field_of_a_wide_row_finds_its_pick)
         }
     }
 }
+
+Test(json_layouts, a_long_list_of_fields_finds_what_each_finds_alone)
+{
+    enum { COUNT = 60, LONG_NAME = 600 };
+    static char names[COUNT][LONG_NAME + 1], text[16384];
+    leat_json_field fields[COUNT];
+    int size = snprintf(text, sizeof text, "{\"\\u0030%0*d\":1,\"N5\":2", LONG_NAME - 1, 0);
+    for (int i = 0; i < COUNT; i++) { /* Names are repeated, absent, escaped, and paths. */
+        (void)snprintf(names[i], sizeof *names, i % 3 == 0 ? "n%d.x" : "n%d", i / 2);
+        fields[i] = (leat_json_field){.name = names[i], .path = true};
+        size += snprintf(text + size, sizeof text - (size_t)size, ",\"%s%d\":{\"x\":%d}",
+                         i % 2 == 0 ? "n" : "\\u006e", i % 25, i);
+    }
+    (void)snprintf(names[0], sizeof *names, "%0*d", LONG_NAME, 0);
+    text[size++] = '}';
+    const leat_bytes json = {text, (size_t)size};
+    cr_assert_null(leat_json_scan(json, fields, COUNT, &(size_t){0}));
+    for (int i = 0; i < COUNT; i++) {
+        leat_json_field alone = {.name = names[i], .path = true};
+        cr_assert_null(leat_json_scan(json, &alone, 1, &(size_t){0}));
+        cr_assert_eq(alone.kind == LEAT_JSON_ABSENT, i >= 50);
+        cr_assert(fields[i].kind == alone.kind && fields[i].text.data == alone.text.data, "%d", i);
+    }
+}
