@@ -119,6 +119,9 @@ CASES: dict[str, Case] = {
     "hop": Case("records steps", windows("HOP", "sum(x)")),
     "hop-median": Case("steps", windows("HOP", "median(x)")),
     "cumulate": Case("records steps", windows("CUMULATE", "sum(x)")),
+    "cumulate-ranks": Case("steps", lambda size: sql(
+        f"SELECT id FROM CUMULATE(s, t, INTERVAL '{1000 // size.steps}' SECOND, INTERVAL '1000' SECOND) "
+        "QUALIFY ROW_NUMBER() OVER (PARTITION BY window_end ORDER BY x) <= 3")(size)),
     "cumulate-distinct": Case("steps", windows("CUMULATE", "count(DISTINCT x)")),
     "session": Case("records keys", sql("SELECT k, sum(x) AS n FROM s GROUP BY k, SESSION(t, INTERVAL '1' HOUR)")),
     "sliding": Case("records steps", operator("aggregate", window="sliding", size="STEPSs", columns=["sum(x) AS n"])),
@@ -128,7 +131,7 @@ CASES: dict[str, Case] = {
     "top_n": Case("records keys fields", sql("SELECT * FROM a QUALIFY ROW_NUMBER() OVER (PARTITION BY g % 10 ORDER BY x) <= 3")),
     "newest": Case("steps", lambda size: sql(f"SELECT id, x FROM s ORDER BY t DESC LIMIT {size.steps // 10}")(size)),
     "join_streams": Case("records keys fields", sql("SELECT s.*, r.x AS y FROM s JOIN s r ON s.id = r.id AND r.t BETWEEN s.t "
-                                                    f"AND s.t + {6000 * STEP_MS}")),
+                                                    "AND s.t + INTERVAL '1' MINUTE")),
     "join_table": Case("records keys fields", operator("join_table", PAIRS, history="1m")),
     "join_tables": Case(STATE + " fields", sql("SELECT a.*, b.x AS y FROM a JOIN b USING (k)")),
     "foreign-key": Case(STATE, sql("SELECT a.k, b.x FROM a JOIN b ON a.g = b.k")),

@@ -17,6 +17,7 @@ from tenfold.inputs import TOPICS, Size, row, sizes
 
 BAR = 2.0
 LIMIT_S = 120
+START_RECORDS = 20  # These reach each of the usual partitions.
 NOISE_S = 0.01  # A smaller difference between two runs says nothing.
 
 
@@ -59,7 +60,7 @@ def cpu_seconds(bench: Any, case: Case, size: Size, records: int) -> float:
 def cost_us(bench: Any, case: Case, size: Size) -> float:
     """The least of the repetitions, since other programs only add to it. The cost of a start is taken off."""
     whole, start = (min(cpu_seconds(bench, case, size, records) for _ in range(bench.options.repetitions))
-                    for records in (size.records, 1))
+                    for records in (size.records, START_RECORDS))
     return max(whole - start, NOISE_S) / size.cells * 1e6
 
 
