@@ -51,7 +51,7 @@ class Unnest(harness.TestCase):
         self.job.create_topics("--set", "retention.ms=-1")
         self.job.produce("u", [{"key": "k", "value": {"k": "k", "name": "ann"}}])
         self.job.produce("s", [{"key": "k", "value": RECORD}])
-        self.assertNotIn("has no field", self.job.run("--close-windows"))
+        self.assertNotIn("has no field", self.job.run("--close-windows", "--set", "internal_topics.bypass=false"))
 
     def rows(self, name):
         return sorted(list(json.loads(record["value"]).values()) for record in self.job.consume(f"out_{name}"))
