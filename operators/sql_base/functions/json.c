@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The functions on JSON: arrays, objects and paths. */
+#include "record/json/json.h"
 #include "arguments.h"
 #include "arrays.h"
 #include "canonical.h"
@@ -21,6 +22,16 @@ static bool text_of(struct sql_call *call, const leat_json_field *field, struct 
     }
     *text = sql_text(field->text.data, field->text.size);
     return true;
+}
+
+/* A job in SQL asks this of each key of a table. SQLite decides on all that is not plain JSON. */
+static bool call_json_valid(struct sql_call *call)
+{
+    const struct sql_value *text = call->arguments;
+    return text->kind == KIND_TEXT &&
+                   leat_json_check(text->text, &(leat_json_field){0}, &(size_t){0}) == NULL
+               ? sql_return(call, sql_integer(1))
+               : sql_return_from_sqlite(call);
 }
 
 /* ---- Constructors ---- */
@@ -475,9 +486,10 @@ const struct sql_function sql_json_functions[] = {
      "Removes values.", "json_remove('[7, 8]', '$[0]')", "[8]"},
     {"json_patch", "xx", KINDS_JSON, BY_PATH, NULL, "json_patch(json, patch)",
      "Merges objects by RFC 7396.", "json_patch('{\"a\": 1}', '{\"b\": 2}')", "{\"a\":1,\"b\":2}"},
-    {"json_valid", "x?i", KINDS_INTEGER, 0, NULL, "json_valid(text)",
+    {"json_valid", "x", KINDS_INTEGER, FUNCTION_TAKES_NULL, call_json_valid, "json_valid(text)",
      "Gives 1 if a text is JSON, and else 0.", "json_valid('{')", "0"},
     /* Only newer versions of SQLite have the rest. */
+    {"json_valid", "xi", KINDS_INTEGER},
     {"json_error_position", "x", KINDS_INTEGER},
     {"json_pretty", "x?t", KINDS_TEXT},
     {"jsonb jsonb_patch jsonb_remove", "x*x", KINDS_BYTES},
