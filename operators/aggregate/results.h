@@ -32,8 +32,8 @@ static inline leat_status results_forward(const struct results *results, leat_co
     return results == NULL ? leat_forward(ctx, 0, result)
                            : results_apply(results, ctx, result, start, first);
 }
-/** The same without a window, but leaves the result out if the readers have it already. `old_row` is
- *  the key's row before the record, whether or not it has passed `having`. It may be null. */
+/** The same without a window, but leaves the result out if the readers have it already. `old_row`
+ *  is the key's row before the record, even if it has failed `having`. It may be null. */
 leat_status results_forward_change(const struct results *results, leat_context *ctx,
                                    const leat_record *result, leat_bytes old_row, bool first);
 /** Forwards the result of a window without records, and tells the host if it passes `having`. */

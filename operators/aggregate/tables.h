@@ -25,7 +25,7 @@ leat_status tables_check_state(leat_context *ctx, bool table);
 /** The second half. */
 leat_status tables_process_change(const struct windows *windows, leat_context *ctx,
                                   const leat_record *change);
-/** The second half gives the result of a group without rows, unless the record's key has a group. */
+/** The second half gives the result of a group without rows, unless the key has a group. */
 leat_status tables_begin_empty(const struct windows *windows, leat_context *ctx,
                                const leat_record *cause);
 

@@ -12,6 +12,8 @@
 
 /** Input and side of a join. */
 enum { JOINED_LEFT = 0, JOINED_RIGHT = 1 };
+/** Results that share a callback also share its limits, so they have about this size at most. */
+enum { JOINED_AT_ONCE_SIZE = 64 << 10 };
 
 /** LEAT_ERR_RECORD unless the record has a time that durations can be added to. */
 leat_status joined_check_time(leat_context *ctx, const leat_record *record);

@@ -3,7 +3,7 @@
 add_library(operators_join_many STATIC first_half.c halves.c)
 set_target_properties(operators_join_many PROPERTIES POSITION_INDEPENDENT_CODE ON C_VISIBILITY_PRESET hidden)
 target_link_libraries(operators_join_many PUBLIC operators_base PRIVATE leat_flags OpenSSL::Crypto)
-leat_add_operator(join_many entries.c join_many.c)
+leat_add_operator(join_many entries.c join_many.c reports.c)
 leat_add_operator(part_join_left part_join_left.c)
 leat_add_operator(part_join_right part_join_right.c)
 target_link_libraries(join_many PRIVATE operators_join_many operators_sql)

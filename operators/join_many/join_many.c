@@ -9,7 +9,8 @@
  * a task has at most one scan, which the store `scan` holds meanwhile.
  *
  * Most changes have one batch and at most one report. They need neither timers nor that store: if
- * the report fails, the host repeats the change with RECORD_WITHOUT_RESULT.
+ * the report fails, the host repeats the change with RECORD_WITHOUT_RESULT. Where each failure stops
+ * the job, no report needs a timer, and a batch of small rows gives its results at once.
  */
 #include "base/rewrite.h"
 #include "base/scratch.h"
@@ -21,32 +22,16 @@
 #include "record/extensions/record_limits.h"
 #include "record/extensions/timer_roles.h"
 #include "record/json/joined_key.h"
+#include "reports.h"
 #include "sql_base/expressions.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-/* These are the ids of the timers, which fire in this order. A result that replaces another comes
- * before the tombstone of that one. The key of a timer is the scan's tag, and the id of the
- * partner's key. */
-enum report_kind {
-    REPORT_FAILURE,       /* `on` fails for the changed row and the partner. */
-    REPORT_PAIR,          /* They match. */
-    REPORT_PARTNER_ALONE, /* The partner has got its first match, or lost its last. */
-    REPORT_ROW_ALONE,     /* The changed row has, or had, a result of its own. */
-    REPORT_PAIR_GONE,     /* They match no longer. */
-    TIMER_MORE            /* The scan goes on after this partner. Without one it has ended. */
-};
-
-enum { TAG_SIZE = 8, BATCH = 100, BATCH_SIZE = 1 << 20, MOST_REPORTS = 3 * BATCH + 1 };
+enum { TAG_SIZE = 8, BATCH_SIZE = 1 << 20 };
 
 #define SCAN_KEY ((leat_bytes){"scan", 4})
-
-struct report {
-    enum report_kind kind;
-    leat_bytes partner_id;
-};
 
 struct join_many {
     struct side sides[2]; /* by input */
@@ -55,8 +40,8 @@ struct join_many {
     struct expressions *on;
     struct pattern_steps *steps;
     struct matching matching;
-    struct report reports[MOST_REPORTS]; /* These are those of the running batch. */
-    size_t report_count;
+    bool stops_at_failure; /* No failed result is left out, so results may share a callback. */
+    struct reports reports;
 };
 
 struct scan {
@@ -150,9 +135,10 @@ static leat_status report(const struct join_many *join, leat_context *ctx, struc
 
 /* ---- Batches ---- */
 
-static void add_report(struct join_many *join, enum report_kind kind, leat_bytes partner_id)
+static void add_report(struct join_many *join, enum report_kind kind, leat_bytes partner_id,
+                       const struct entry *partner)
 {
-    join->reports[join->report_count++] = (struct report){kind, partner_id};
+    join->reports.items[join->reports.count++] = (struct report){kind, partner_id, *partner};
 }
 
 /* A pair on which `on` fails does not match. That is reported once, when the pair is new. */
@@ -165,10 +151,10 @@ static leat_status compare_partner(struct join_many *join, leat_context *ctx, st
     TRY(after == LEAT_NOT_FOUND || after == LEAT_ERR_RECORD ? LEAT_OK : after);
     bool matched = before == LEAT_OK, matches = after == LEAT_OK;
     if (after == LEAT_ERR_RECORD) {
-        add_report(join, REPORT_FAILURE, scan->last_id);
+        add_report(join, REPORT_FAILURE, scan->last_id, partner);
     }
     if ((matched || matches) && !join->only_tests) {
-        add_report(join, matches ? REPORT_PAIR : REPORT_PAIR_GONE, scan->last_id);
+        add_report(join, matches ? REPORT_PAIR : REPORT_PAIR_GONE, scan->last_id, partner);
     }
     scan->own.partner_count += matches;
     if (matched == matches || !other_side(join, scan)->is_kept) {
@@ -176,7 +162,7 @@ static leat_status compare_partner(struct join_many *join, leat_context *ctx, st
     }
     partner->partner_count = matches ? partner->partner_count + 1 : partner->partner_count - 1;
     if (partner->partner_count == matches) {
-        add_report(join, REPORT_PARTNER_ALONE, scan->last_id);
+        add_report(join, REPORT_PARTNER_ALONE, scan->last_id, partner);
     }
     return entry_save(other_side(join, scan), ctx, partner);
 }
@@ -230,7 +216,7 @@ static void end_scan(struct join_many *join, const struct scan *scan)
 {
     bool is_alone = scan->own.of.row.data != NULL && scan->own.partner_count == 0;
     if (own_side(join, scan)->is_kept && (join->only_tests || is_alone || scan->was_alone)) {
-        add_report(join, REPORT_ROW_ALONE, (leat_bytes){0});
+        add_report(join, REPORT_ROW_ALONE, (leat_bytes){0}, &(struct entry){0});
     }
 }
 
@@ -247,19 +233,49 @@ static leat_bytes make_tag(leat_context *ctx, const leat_record *record)
     return (leat_bytes){tag, TAG_SIZE};
 }
 
-static leat_status set_timer(leat_context *ctx, leat_bytes tag, struct report due)
+static leat_status set_timer(leat_context *ctx, leat_bytes tag, enum report_kind kind,
+                             leat_bytes partner_id)
 {
-    const leat_bytes parts[] = {tag, due.partner_id};
-    return leat_timer_set(ctx, LEAT_WALL_TIME, due.kind, 0, scratch_concatenate(ctx, parts, 2));
+    const leat_bytes parts[] = {tag, partner_id};
+    return leat_timer_set(ctx, LEAT_WALL_TIME, kind, 0, scratch_concatenate(ctx, parts, 2));
 }
 
-static leat_status set_timers(const struct join_many *join, leat_context *ctx,
-                              const struct scan *scan, leat_bytes tag)
+static bool may_report_at_once(const struct join_many *join, const struct scan *scan)
 {
-    for (size_t i = 0; i < join->report_count; i++) {
-        TRY(set_timer(ctx, tag, join->reports[i]));
+    size_t size = 0;
+    for (size_t i = 0; i < join->reports.count; i++) {
+        size += scan->own.of.row.size + join->reports.items[i].partner.of.row.size;
     }
-    return set_timer(ctx, tag, (struct report){TIMER_MORE, scan->last_id});
+    return join->stops_at_failure && size <= JOINED_AT_ONCE_SIZE;
+}
+
+/* The results have the order that their timers would have. */
+static leat_status report_at_once(const struct join_many *join, leat_context *ctx,
+                                  struct scan *scan)
+{
+    for (enum report_kind kind = REPORT_FAILURE; kind < TIMER_MORE; kind++) {
+        for (size_t i = 0; i < join->reports.count; i++) {
+            const struct report *due = &join->reports.items[i];
+            TRY(due->kind == kind ? report(join, ctx, scan, kind, &due->partner) : LEAT_OK);
+        }
+    }
+    return LEAT_OK;
+}
+
+/* Gives the results of a batch or sets their timers, and sets the timer that goes on. */
+static leat_status end_batch(struct join_many *join, leat_context *ctx, struct scan *scan,
+                             leat_bytes tag)
+{
+    if (may_report_at_once(join, scan)) {
+        TRY(report_at_once(join, ctx, scan));
+    } else {
+        for (size_t i = 0; i < join->reports.count; i++) {
+            const struct report *due = &join->reports.items[i];
+            TRY(set_timer(ctx, tag, due->kind, due->partner_id));
+        }
+        reports_keep(&join->reports);
+    }
+    return set_timer(ctx, tag, TIMER_MORE, scan->last_id);
 }
 
 /* ---- The stored scan ---- */
@@ -329,7 +345,7 @@ static leat_status many_process(void *self, leat_context *ctx, const leat_record
         scan.old_row = scratch_copy(ctx, old.of.row.data, old.of.row.size);
         scan.was_alone = old.partner_count == 0;
     }
-    join->report_count = 0;
+    reports_clear(&join->reports);
     if (join->only_tests && join->on == NULL && old.of.row.data != NULL &&
         scan.own.of.row.data != NULL) {
         scan.own.partner_count = old.partner_count; /* An update then changes no match. */
@@ -341,20 +357,13 @@ static leat_status many_process(void *self, leat_context *ctx, const leat_record
     if (scan.last_id.data == NULL) {
         end_scan(join, &scan);
     }
-    if (scan.last_id.data != NULL || join->report_count > 1) {
+    if (scan.last_id.data != NULL ||
+        (join->reports.count > 1 && !may_report_at_once(join, &scan))) {
         TRY(save_scan(join, ctx, &scan));
-        return set_timers(join, ctx, &scan, make_tag(ctx, record));
+        return end_batch(join, ctx, &scan, make_tag(ctx, record));
     }
-    if (join->report_count == 0 || (record->flags & RECORD_WITHOUT_RESULT) != 0) {
-        return LEAT_OK;
-    }
-    const struct report *due = join->reports;
-    if (due->partner_id.data != NULL &&
-        due->partner_id.data != stored_after(partner.place, scan.prefix.size).data) {
-        TRY(entry_load(other_side(join, &scan), ctx,
-                       joined_bytes(ctx, scan.prefix, due->partner_id), &partner));
-    }
-    return report(join, ctx, &scan, due->kind, &partner);
+    return (record->flags & RECORD_WITHOUT_RESULT) != 0 ? LEAT_OK
+                                                        : report_at_once(join, ctx, &scan);
 }
 
 static leat_status load_own_count(const struct join_many *join, leat_context *ctx,
@@ -372,7 +381,7 @@ static leat_status continue_scan(struct join_many *join, leat_context *ctx, stru
                                  leat_bytes tag)
 {
     TRY(load_own_count(join, ctx, scan));
-    join->report_count = 0;
+    reports_clear(&join->reports);
     TRY(compare_batch(join, ctx, scan, &(struct entry){0}));
     if (own_side(join, scan)->is_kept) {
         TRY(entry_save(own_side(join, scan), ctx, &scan->own));
@@ -380,7 +389,7 @@ static leat_status continue_scan(struct join_many *join, leat_context *ctx, stru
     if (scan->last_id.data == NULL) {
         end_scan(join, scan);
     }
-    return set_timers(join, ctx, scan, tag);
+    return end_batch(join, ctx, scan, tag);
 }
 
 static leat_status many_timer(void *self, leat_context *ctx, const leat_timer *timer)
@@ -398,10 +407,14 @@ static leat_status many_timer(void *self, leat_context *ctx, const leat_timer *t
         return id.size == 0 ? leat_remove(join->scans, SCAN_KEY)
                             : continue_scan(join, ctx, &scan, tag);
     }
-    TRY(timer->id == REPORT_ROW_ALONE ? load_own_count(join, ctx, &scan)
-                                      : entry_load(other_side(join, &scan), ctx,
-                                                   joined_bytes(ctx, scan.prefix, id), &partner));
-    return report(join, ctx, &scan, (enum report_kind)timer->id, &partner);
+    const enum report_kind kind = (enum report_kind)timer->id;
+    const struct entry *kept = reports_find(&join->reports, kind, id);
+    if (kind == REPORT_ROW_ALONE) {
+        TRY(load_own_count(join, ctx, &scan));
+    } else if (kept == NULL) {
+        TRY(entry_load(other_side(join, &scan), ctx, joined_bytes(ctx, scan.prefix, id), &partner));
+    }
+    return report(join, ctx, &scan, kind, kept != NULL ? kept : &partner);
 }
 
 /* ---- State from outside ---- */
@@ -510,6 +523,7 @@ static void many_close(void *self)
 {
     struct join_many *join = self;
     expressions_free(join->on);
+    reports_clear(&join->reports);
     free(join);
 }
 
@@ -559,6 +573,7 @@ static leat_status many_init(leat_context *ctx, void **self)
         return leat_fail(ctx, LEAT_ERR_FATAL, "out of memory");
     }
     join->matching = matching_begin(ctx);
+    join->stops_at_failure = leat_job_stops_at_failure(ctx);
     leat_status status = open_join(join, ctx);
     if (status != LEAT_OK) {
         many_close(join);

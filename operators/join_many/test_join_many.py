@@ -130,6 +130,20 @@ class JoinMany(harness.TestCase):
             self.assertEqual({key: value["x"] for key, value in self.rows().items()}, expected)
             self.assertEqual(len(self.job.consume("failed")), failures)
 
+    def test_results_are_the_same_with_timers_and_without(self):
+        outputs = []
+        for on_error in "fail", "skip":
+            self.job = self.enterContext(harness.Job())
+            self.write({"j": join(type="outer", on="left.x <> right.x")}, on_error=on_error)
+            self.job.create_topics()
+            for topic, changes in (("a", [(f"{x:03}", row(7, x % 3)) for x in range(150)]),
+                                   ("b", [("p", row(7, 0)), ("p", row(7, 1)), ("p", None)])):
+                self.feed(topic, changes)
+                self.job.run()
+            outputs.append([(record["key"], record["value"]) for record in self.job.consume("out")])
+        self.assertEqual(outputs[0], outputs[1])
+        self.assertEqual(len(outputs[0]), 150 + 200 + 250 + 200)
+
     def test_each_pair_has_its_own_limit_of_patterns(self):
         self.write({"j": join(on="regexp_matches(left.x, 'a+b')")}, limits={"pattern_steps": 1000000})
         self.job.create_topics()

@@ -4,10 +4,12 @@
  *
  * With a foreign key, a change of a right row changes the results of many left rows. Each of these
  * has a timer REPORT of its own, so that a bad result takes only itself down. The first BATCH are
- * set at once, and a timer MORE sets those that follow. All fire before the next record.
+ * set at once, and a timer MORE sets those that follow. All fire before the next record. Where each
+ * failure stops the job, the first results need no timers.
  */
 #include "base/joined.h"
 #include "base/rewrite.h"
+#include "base/scratch.h"
 #include "base/try.h"
 #include "record/bytes.h"
 #include "record/extensions/parts.h"
@@ -28,8 +30,9 @@ struct join_tables {
     const char *key; /* field of the left value that names the right row; "" = the record key */
     struct field_watch watch;
     struct matching matching;
-    bool counts_copies;  /* The node may still warn that its right table is large. */
-    int64_t right_count; /* It is known only then. */
+    bool counts_copies;    /* The node may still warn that its right table is large. */
+    int64_t right_count;   /* It is known only then. */
+    bool stops_at_failure; /* No failed result is left out, so results may share a callback. */
 };
 
 /* A view gives each task a copy of the right table. Only a job with several has a second task. */
@@ -107,6 +110,7 @@ static leat_status tables_init(leat_context *ctx, void **self)
     }
     join->key = key;
     join->matching = matching_begin(ctx);
+    join->stops_at_failure = leat_job_stops_at_failure(ctx);
     leat_declare_keys(ctx, 0);
     /* The store by_key is an index of this field. */
     leat_declare_state(ctx, stored_hash(STORED_HASH_START, fields_without_root(key)), NULL, 0);
@@ -264,17 +268,24 @@ static leat_status change_left(struct join_tables *join, leat_context *ctx,
     return report(join, ctx, record, before, record->value, link.right);
 }
 
+/* Opens a cursor on the entries of by_key that name `right_key` and come after `last`. */
+static leat_status open_entries(const struct join_tables *join, leat_context *ctx,
+                                leat_bytes right_key, leat_bytes last, leat_cursor **cursor)
+{
+    struct stored_key end = stored_key_begin(ctx, right_key, 0);
+    end.data[end.size - 1] = 1; /* behind all that begins with K */
+    return leat_scan(join->by_key, joined_bytes(ctx, last, (leat_bytes){"", 1}),
+                     stored_key_bytes(&end), 0, cursor);
+}
+
 /* Sets the timers of the next left rows that name `right_key`: of those whose entries in by_key lie
  * behind `last`. */
 static leat_status set_reports(const struct join_tables *join, leat_context *ctx, leat_bytes head,
                                leat_bytes right_key, leat_bytes last)
 {
-    struct stored_key end = stored_key_begin(ctx, right_key, 0);
-    end.data[end.size - 1] = 1; /* behind all that begins with K */
     leat_cursor *cursor = NULL;
     leat_bytes entry, empty;
-    leat_status status = leat_scan(join->by_key, joined_bytes(ctx, last, (leat_bytes){"", 1}),
-                                   stored_key_bytes(&end), 0, &cursor);
+    leat_status status = open_entries(join, ctx, right_key, last, &cursor);
     for (int n = 1; status == LEAT_OK && n <= BATCH; n++) {
         status = leat_next(cursor, &entry, &empty);
         if (status == LEAT_OK) {
@@ -287,6 +298,33 @@ static leat_status set_reports(const struct join_tables *join, leat_context *ctx
     }
     leat_cursor_close(cursor);
     return status == LEAT_NOT_FOUND ? LEAT_OK : status;
+}
+
+/* Reports the first left rows of a changed right row without timers, and moves `*last` from the
+ * prefix of their entries to the last of them. Returns LEAT_NOT_FOUND if no row is left. */
+static leat_status report_at_once(struct join_tables *join, leat_context *ctx,
+                                  const leat_record *right, bool before, leat_bytes *last)
+{
+    const size_t prefix_size = last->size;
+    leat_cursor *cursor = NULL;
+    leat_status status = open_entries(join, ctx, right->key, *last, &cursor);
+    for (size_t n = 0, size = 0; status == LEAT_OK && n < BATCH && size < JOINED_AT_ONCE_SIZE;
+         n++) {
+        leat_bytes entry, left;
+        status = leat_next(cursor, &entry, &left);
+        if (status != LEAT_OK) {
+            break;
+        }
+        *last = scratch_copy(ctx, entry.data, entry.size);
+        const leat_record result = {stored_after(*last, prefix_size),
+                                    .timestamp_ms = right->timestamp_ms};
+        status = joined_row(join->tables[JOINED_LEFT], stored_key_of(result.key), &left);
+        size += left.size + right->value.size;
+        status =
+            status == LEAT_OK ? report(join, ctx, &result, before, left, right->value) : status;
+    }
+    leat_cursor_close(cursor);
+    return status;
 }
 
 static leat_status change_right(struct join_tables *join, leat_context *ctx,
@@ -309,11 +347,16 @@ static leat_status change_right(struct join_tables *join, leat_context *ctx,
     struct stored_key head = {leat_scratch(ctx, HEAD_SIZE), 0};
     stored_key_add_time(&head, record->timestamp_ms);
     head.data[head.size++] = old.data != NULL;
-    leat_status status = leat_put(join->tables[JOINED_RIGHT], record->key, record->value);
+    TRY(leat_put(join->tables[JOINED_RIGHT], record->key, record->value));
     struct stored_key entries = stored_key_begin(ctx, record->key, 0);
-    return status == LEAT_OK ? set_reports(join, ctx, stored_key_bytes(&head), record->key,
-                                           stored_key_bytes(&entries))
-                             : status;
+    leat_bytes last = stored_key_bytes(&entries);
+    leat_status status = join->stops_at_failure
+                             ? report_at_once(join, ctx, record, old.data != NULL, &last)
+                             : LEAT_OK;
+    if (status != LEAT_OK) {
+        return status == LEAT_NOT_FOUND ? LEAT_OK : status;
+    }
+    return set_reports(join, ctx, stored_key_bytes(&head), record->key, last);
 }
 
 /* Reports what a change of the right row made of one left row. `result` has the left key. */

@@ -88,6 +88,7 @@ struct leat_parts {
     bool (*is_strict)(leat_context *);
     void (*declare_premise)(leat_context *, int64_t premise, bool differs, const char *loss);
     bool (*stops_at_failure)(leat_context *);
+    bool (*job_stops_at_failure)(leat_context *);
 };
 
 /** In init, and by the parameters alone. `order_ms` is for LEAT_PARTS_SORTER, and else 0. */
@@ -136,6 +137,14 @@ static inline bool leat_stops_at_failure(leat_context *ctx)
 {
     const struct leat_parts *parts = leat_extension(ctx, LEAT_PARTS);
     return parts != NULL && parts->stops_at_failure(ctx);
+}
+
+/** In init. Whether a result that fails in any node stops the job, and none is tried again or sent to
+ *  a service in the node's task. Several results may then share a callback. */
+static inline bool leat_job_stops_at_failure(leat_context *ctx)
+{
+    const struct leat_parts *parts = leat_extension(ctx, LEAT_PARTS);
+    return parts != NULL && parts->job_stops_at_failure(ctx);
 }
 
 /** For an operator with NODE_FINDS_LATE_ROWS. In init: whether the node is strict. In process:

@@ -306,6 +306,19 @@ static bool stops_at_failure(leat_context *context)
            instance->task->program->config->dead_letter == NULL;
 }
 
+static bool job_stops_at_failure(leat_context *context)
+{
+    const struct task *task = context->instance->task;
+    bool stops = task->program->config->on_error == CONFIG_ON_ERROR_FAIL;
+    for (size_t i = 0; i < task->instance_count; i++) {
+        const struct instance *instance = &task->instances[i];
+        stops &= instance->config->on_error == CONFIG_ON_ERROR_FAIL &&
+                 instance->config->retries == 0 &&
+                 (instance->graph_node->flags & NODE_SENDS_REQUESTS) == 0;
+    }
+    return stops;
+}
+
 static bool is_strict(leat_context *context)
 {
     const struct instance *instance = context->instance;
@@ -352,9 +365,18 @@ static void keep_premise(leat_context *context, int64_t premise, bool differs, c
     }
 }
 
-const struct leat_parts declare_parts = {
-    ask_for_parts, keep_demand, is_mixed,  count_filtered, keep_state_parameters, keep_id_field,
-    has_by,        fails_late,  is_strict, keep_premise,   stops_at_failure};
+const struct leat_parts declare_parts = {ask_for_parts,
+                                         keep_demand,
+                                         is_mixed,
+                                         count_filtered,
+                                         keep_state_parameters,
+                                         keep_id_field,
+                                         has_by,
+                                         fails_late,
+                                         is_strict,
+                                         keep_premise,
+                                         stops_at_failure,
+                                         job_stops_at_failure};
 
 static void keep_changed_meaning(leat_context *context, const char *text)
 {
