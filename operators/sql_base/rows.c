@@ -166,6 +166,28 @@ static bool add_computed(struct statement *statement, int index)
                            : "");
 }
 
+/* Returns whether a number of JSON is written as a DECIMAL without a scale would be. */
+static bool is_plain_decimal(leat_bytes number)
+{
+    enum { SIZE_LIMIT = 18 }; /* Any such number fits a long decimal, or 64 bits. */
+    const char *at = number.data, *end = at + number.size;
+    at += *at == '-';
+    bool is_plain = number.size <= SIZE_LIMIT && *at != '0';
+    for (; is_plain && at < end; at++) {
+        is_plain = *at == '.' ? end[-1] != '0' : *at <= '9';
+    }
+    return is_plain;
+}
+
+static inline bool cast_keeps_number(const struct sql_cast *cast, leat_bytes number)
+{
+    int64_t integer = 0;
+    if (cast->target == CAST_INTEGER) { /* -0 becomes 0. */
+        return sql_read_integer(number, &integer) && (integer != 0 || number.size == 1);
+    }
+    return cast->target == CAST_DECIMAL && cast->precision < 0 && is_plain_decimal(number);
+}
+
 /* Copies a field whose cast would not change its text, and returns whether it did. A job in SQL
  * casts each column, and reading and writing it anew takes a fifth of a simple job's time. */
 static inline bool copy_cast_field(struct statement *statement, const struct node *node)
@@ -178,13 +200,11 @@ static inline bool copy_cast_field(struct statement *statement, const struct nod
         return false;
     }
     const leat_json_field *field = &database->found->value;
-    int64_t integer = 0;
     bool is_unchanged =
         field->kind == LEAT_JSON_STRING ? node->cast->target == CAST_TEXT && !field->escaped
         : field->kind == LEAT_JSON_OBJECT || field->kind == LEAT_JSON_ARRAY
             ? node->cast->target == CAST_JSON
-            : field->kind == LEAT_JSON_NUMBER && node->cast->target == CAST_INTEGER &&
-                  sql_read_integer(field->text, &integer) && integer != 0; /* -0 becomes 0. */
+            : field->kind == LEAT_JSON_NUMBER && cast_keeps_number(node->cast, field->text);
     if (is_unchanged) {
         json_text_add_field(&statement->json, database->found);
     }
