@@ -37,7 +37,8 @@ struct clause {
     const char
         *reader; /* This clause takes the item with the kind that its key suggests. NULL = none. */
     bool has_condition;
-    char *columns; /* The text of `select`. NULL = none. */
+    char *columns; /* The text of `select` or `carry`. NULL = none. */
+    bool carries;
     struct group *group;
     struct database database;
     struct statement select;
@@ -293,6 +294,22 @@ static leat_status open_select(struct clause *clause, leat_context *ctx)
     return LEAT_OK;
 }
 
+static leat_status open_carry(struct clause *clause, leat_context *ctx)
+{
+    TRY(open_columns(clause, ctx, "carry"));
+    TRY(statement_prepare_columns(&clause->select, &clause->database, ctx, "carry",
+                                  clause->columns));
+    statement_declare_fields(&clause->select, ctx);
+    if (clause->select.names_key || clause->select.assigns_time ||
+        clause->select.header_count > 0) {
+        return leat_fail(ctx, LEAT_ERR_FATAL,
+                         "carry: it gives only the value; set the key with `by`, and a timestamp "
+                         "or header in a node of sql before this one");
+    }
+    clause->carries = true;
+    return LEAT_OK;
+}
+
 static leat_status clause_init(leat_context *ctx, void **self)
 {
     leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE | LEAT_NODE_PURE |
@@ -316,11 +333,14 @@ static leat_status clause_init(leat_context *ctx, void **self)
     } else if (status == LEAT_OK && clause->by_count == 1) {
         status = find_reader(clause, ctx);
     }
+    if (status == LEAT_OK && leat_param_given(ctx, "carry")) {
+        status = open_carry(clause, ctx);
+    }
     if (status != LEAT_OK) {
         clause_close(clause);
         return status;
     }
-    if (!selects) {
+    if (!selects && !clause->carries) {
         leat_declare_passes_fields(ctx, 0);
     }
     if (leat_param_bool(ctx, "sorts")) {
@@ -519,20 +539,27 @@ static leat_status clause_process(void *self, leat_context *ctx, const leat_reco
         return forward_with_route(clause, ctx, &out);
     } else if (clause->group_header) {
         return forward_with_group(clause, ctx, &out);
-    } else if (clause->columns != NULL) {
+    } else if (clause->columns != NULL && !clause->carries) {
         uint64_t count;
         TRY(database_bind(&clause->database, ctx, record));
         return statement_forward(&clause->select, ctx, record, &count);
     }
     TRY(clause->group_header ? LEAT_OK : compute_key(clause, ctx, &out.key));
-    return clause->key_header
-               ? forward_with_header(ctx, &out, (leat_header){LEAT_KEY_HEADER, record->key})
-               : leat_forward(ctx, 0, &out);
+    if (clause->key_header) {
+        copy_headers(ctx, &out, 1)[out.header_count] = (leat_header){LEAT_KEY_HEADER, record->key};
+        out.header_count += 1;
+    }
+    if (!clause->carries) {
+        return leat_forward(ctx, 0, &out);
+    }
+    TRY(database_bind(&clause->database, ctx, record));
+    return statement_forward(&clause->select, ctx, &out, &(uint64_t){0});
 }
 
 static const leat_param params[] = {
     {"where", LEAT_PARAM_STRING, "", "the condition on an input"},
     {"by", LEAT_PARAM_LIST, "", "the expressions that make the new key"},
+    {"carry", LEAT_PARAM_LIST, "", "the result columns that replace the value after by"},
     {"having", LEAT_PARAM_STRING, "", "the condition on an output"},
     {"select", LEAT_PARAM_LIST, "", "the result columns"},
     {"group_by", LEAT_PARAM_LIST, "", "the items of by of the aggregate whose results these are"},
@@ -555,6 +582,6 @@ static const leat_param params[] = {
 };
 
 LEAT_OPERATOR(.name = "clause", .version = "0.1.0",
-              .summary = "evaluates the keys where, by, having and select of a node",
+              .summary = "evaluates the keys where, by, carry, having and select of a node",
               .params = params, .init = clause_init, .process = clause_process,
               .close = clause_close);

@@ -194,15 +194,18 @@ static void add_bounds(struct grouping *grouping)
 
 /* ---- The node ---- */
 
-/* A window reduces its records by itself, and its late ones should have all their columns. */
-static void narrow_input(const struct grouping *grouping)
+/* A window reduces its records by itself, and its late ones should have all their columns.
+ * Returns the node's `carry`, or NULL. */
+static const char *narrow_input(const struct grouping *grouping)
 {
     struct selection *selection = grouping->selection;
     if (grouping->bound == NULL) {
-        narrow_to_used(selection, &selection->relation, grouping->columns, grouping->time);
-    } else if (grouping->needs_records) {
+        return narrow_to_used(selection, &selection->relation, grouping->columns, grouping->time);
+    }
+    if (grouping->needs_records) {
         narrow_to_declared(selection, &selection->relation);
     }
+    return NULL;
 }
 
 static bool is_total(const struct grouping *grouping)
@@ -218,12 +221,15 @@ static void add_node(struct grouping *grouping)
 {
     struct job *job = grouping->job;
     struct relation *relation = &grouping->selection->relation;
-    narrow_input(grouping);
+    const char *carry = narrow_input(grouping);
     table_key_normalise(job, relation, grouping->selection->surroundings->prefix,
                         grouping->selection->select->at);
     struct entry *node = selection_add_node(grouping->selection, "groups", "aggregate");
     relation_feed(job, relation, node, NULL);
     (void)entry_set_text(job->tree, node, "by", key_sql(job, grouping->key));
+    if (carry != NULL) {
+        (void)entry_set_text(job->tree, node, "carry", carry);
+    }
     struct entry *columns =
         entry_list(job->tree, entry_member(job->tree, node, "params"), "columns");
     if (relation->is_table) {

@@ -12,13 +12,17 @@ static void add_result(struct job *job, struct text *results, const char *sql, c
                 result_sql(job, sql, name));
 }
 
+static const char *text_of_results(const struct text *results)
+{
+    return results->size == 0 ? "'{}' AS value" : text_string(results);
+}
+
 static struct entry *add_node(struct selection *selection, struct relation *relation,
                               const struct text *results)
 {
     relation->has_other_fields = false;
     return relation_select(selection->job, relation, selection_name_helper(selection, "columns"),
-                           results->size == 0 ? "'{}' AS value" : text_string(results), "",
-                           selection->select->at);
+                           text_of_results(results), "", selection->select->at);
 }
 
 /* A declared column that this query does not have under one name counts with all its readers. */
@@ -189,13 +193,13 @@ static void add_used(struct job *job, struct text *results, const struct column 
     }
 }
 
-void narrow_to_used(struct selection *selection, struct relation *relation, struct columns computed,
-                    const struct column *time)
+const char *narrow_to_used(struct selection *selection, struct relation *relation,
+                           struct columns computed, const struct column *time)
 {
     struct job *job = selection->job;
     if (!relation->has_other_fields || job->has_dead_letters) {
         narrow_to_declared(selection, relation);
-        return;
+        return NULL;
     }
     struct references references = {0};
     if (time != NULL) {
@@ -210,5 +214,9 @@ void narrow_to_used(struct selection *selection, struct relation *relation, stru
             add_used(job, &results, &relation->declared.items[i], references);
         }
     }
-    (void)add_node(selection, relation, &results);
+    if (relation->is_table) {
+        (void)add_node(selection, relation, &results);
+        return NULL;
+    }
+    return text_of_results(&results);
 }

@@ -21,8 +21,9 @@ void narrow_finish(struct job *job);
 /** Makes a field of a column that reads the record's timestamp, if there is one. */
 void narrow_keep_timestamp(struct selection *selection, struct relation *relation);
 /** For a node that stores no rows, this leaves only the fields that its groups and aggregates read,
- *  and `time`, which may be NULL. A job with dead letters keeps the declared columns. */
-void narrow_to_used(struct selection *selection, struct relation *relation, struct columns computed,
-                    const struct column *time);
+ *  and `time`, which may be NULL. A job with dead letters keeps the declared columns. Returns
+ *  the `carry` with which the node does that itself, or NULL if it needs none. */
+const char *narrow_to_used(struct selection *selection, struct relation *relation,
+                           struct columns computed, const struct column *time);
 
 #endif

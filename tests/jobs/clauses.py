@@ -100,6 +100,16 @@ class Results(Job):
                   to("a", None, {"shop": {"id": 7}, "n": 2}),
                   to("a", None, {"shop": {"id": 8}, "n": 9}), to("a", None, {"shop": {"id": 8}, "n": 1}))
 
+    def test_carry_replaces_the_value_after_by(self):
+        self.case(PASS | {"where": "x > 0", "by": "k", "carry": ["x + 1 AS y", "record.key AS was"]},
+                  to("a", "old", {"k": "new", "x": 0}), to("a", "old", {"k": "new", "x": 1}), out("new", {"y": 2, "was": "old"}))
+        for node, message in ((PASS | {"carry": "x"}, "one input that is a stream"),
+                              (COUNT | {"by": "k", "table": True, "carry": "x"}, "one input that is a stream"),
+                              (PASS | {"by": "k", "carry": "x AS key"}, "it gives only the value"),
+                              (COUNT | {"by": "k", "carry": "x", "params": {"columns": ["sum(y) AS s"]}}, '"y"')):
+            self.write(node)
+            self.assertIn(message, self.job.check(code=2))
+
     def test_null_is_one_group(self):
         self.case({**COUNT, "by": "shop", "table": False}, to("a", "k", {}), out("null", "1"),
                   to("a", "j", {"shop": None}), out("null", "2"), to("a", "k", None), out("null", "3"))

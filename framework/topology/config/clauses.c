@@ -266,7 +266,8 @@ enum status config_check_clauses(const struct config_reader *reader, struct conf
         enum status status =
             node->input_count == 0 ? STATUS_OK : check_node(reader, config, node, written, error);
         if (status != STATUS_OK || node->input_count == 0) {
-            node->where = node->by = node->having = node->select = (struct config_clauses){0};
+            node->where = node->by = node->carry = node->having = node->select =
+                (struct config_clauses){0};
         }
         TRY(error_collect(reader->mistakes, status, error));
     }

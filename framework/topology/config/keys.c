@@ -524,6 +524,12 @@ static const struct config_key operator_keys[] = {
      MEMBER(struct config_operator, by),
      .summary = "an expression, or a list of them, that replaces the key before the node; then "
                 "records are repartitioned. With several inputs `{\"input\": ...}`"},
+    {.name = "carry",
+     .type = KEY_CLAUSE,
+     .takes_list = true,
+     MEMBER(struct config_operator, carry),
+     .summary = "result columns that replace the value of a stream after `by`, so that the "
+                "repartition gets no other fields"},
     {.name = "having",
      .type = KEY_CLAUSE,
      MEMBER(struct config_operator, having),
