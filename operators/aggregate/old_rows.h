@@ -8,12 +8,12 @@
 #ifndef LEAT_AGGREGATE_OLD_ROWS_H
 #define LEAT_AGGREGATE_OLD_ROWS_H
 
-#include "aggregate/windows/windows.h"
+#include "groups.h"
 
 /** For "emit": "change". Call this before the state of a key changes. `*old_row` is null if the next
- *  result counts as changed. */
+ *  result counts as changed. `loaded` is the group of a table, and else NULL. */
 leat_status old_rows_find(const struct windows *windows, leat_context *ctx, leat_bytes key,
-                          leat_bytes stored, leat_bytes *old_row);
+                          leat_bytes stored, const struct group *loaded, leat_bytes *old_row);
 /** Call this before the state of a key changes, if `windows->held` is set. `stored` is the key's
  *  value in the store, or null. Ranks have rows of their own: see functions/ranks.h. */
 leat_status old_rows_report(const struct windows *windows, leat_context *ctx, leat_bytes key,

@@ -227,7 +227,7 @@ leat_status tables_process_change(const struct windows *windows, leat_context *c
     }
     leat_bytes old_row = {0};
     if (status == LEAT_OK) {
-        status = old_rows_find(windows, ctx, change->key, group.stored, &old_row);
+        status = old_rows_find(windows, ctx, change->key, group.stored, &group, &old_row);
     }
     bool has_row = false;
     if (status == LEAT_OK) {
