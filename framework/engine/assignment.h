@@ -66,6 +66,7 @@ struct assigned_task {
     /* time/initial_load.c, which also writes `loading` of the task */
     bool sees_load;      /* A fetch has shown that the initial load is under way. */
     bool owes_load_mark; /* Its offsets have yet to say that the load is complete. */
+    bool owes_row;       /* recovery/empty_totals.c writes it. */
     /* process.c */
     bool interrupted; /* It has left timers due, which come before all its other work. */
     /* transaction.c */

@@ -5,6 +5,7 @@ import contextlib
 import json
 import re
 import sqlite3
+import subprocess
 import unittest
 
 import harness
@@ -116,17 +117,36 @@ class TableViews(harness.TestCase):
         self.assertNotIn("level=warn", self.job.run("--close-windows"))
         self.assertEqual([json.loads(record["value"])["large"] for record in self.job.consume("out")], [0, 1])
 
-    def test_the_total_of_a_stream_has_a_row_if_no_record_may_reach_it(self):
-        self.job.write_file("job.sql", """CREATE SOURCE s (n INT); CREATE SOURCE idle (n INT);
+    def write_totals(self):
+        self.job.write_file("job.sql", """CREATE SOURCE s (n INT); CREATE SOURCE idle (n INT); SET workers = 3;
             CREATE VIEW a AS SELECT count(*) AS n, sum(n) AS s FROM s; CREATE SINK each FROM a;
             CREATE VIEW b AS SELECT count(*) AS n, sum(n) AS s FROM s WHERE n > 1; CREATE SINK few FROM b;
-            CREATE VIEW c AS SELECT count(*) AS n, sum(n) AS s FROM idle; CREATE SINK none FROM c;""")
+            CREATE VIEW c AS SELECT count(*) AS n, sum(n) AS s FROM idle; CREATE SINK none FROM c;
+            CREATE VIEW d AS SELECT count(*) AS n, sum(n) AS s FROM s WHERE n > 0; CREATE SINK most FROM d;""")
         self.job.create_topics(partitions=3)
-        for n in 1, 2:
-            self.job.produce("s", [{"key": None, "value": {"n": n}}])
-            self.assertNotIn("level=warn", self.job.run())
-        self.assertEqual([[tuple(json.loads(record["value"]).values()) for record in self.job.consume(sink)]
-                          for sink in ("each", "few", "none")], [[(1, 1), (2, 3)], [(0, None), (1, 2)], [(0, None)]])
+        self.job.produce("s", [{"key": None, "value": {"n": 1}}])
+
+    def totals(self):
+        return [[tuple(json.loads(record["value"]).values()) for record in self.job.consume(sink)]
+                for sink in ("each", "few", "none", "most")]
+
+    def test_a_total_that_no_record_has_reached_gets_its_row_at_the_end(self):
+        self.write_totals()
+        self.assertNotIn("level=warn", self.job.run())
+        self.job.produce("s", [{"key": None, "value": {"n": 2}}])
+        self.job.run()
+        self.assertEqual(self.totals(), [[(1, 1), (2, 3)], [(0, None), (1, 2)], [(0, None)], [(1, 1), (2, 3)]])
+
+    def test_a_run_without_an_end_begins_with_that_row(self):
+        self.write_totals()
+        self.job.start("run", stderr=subprocess.DEVNULL)
+        harness.wait_until(lambda: self.totals() == [[(1, 1)], [(0, None)], [(0, None)], [(0, None), (1, 1)]], self.totals)
+
+    def test_a_run_ends_if_the_empty_total_is_skipped(self):
+        self.job.write_file("job.sql", """CREATE SOURCE s (n INT); SET on_error = 'skip';
+            CREATE VIEW v AS SELECT ('x' || count(*))::int AS n FROM s; CREATE SINK out FROM v;""")
+        self.job.create_topics()
+        self.assertIn("skipped=1", self.job.run())
 
     def test_a_subquery_may_have_qualify(self):
         self.job.write_file("job.sql", SOURCES + """CREATE VIEW v AS SELECT id FROM orders WHERE id NOT IN

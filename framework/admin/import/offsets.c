@@ -17,11 +17,23 @@
 #include <string.h>
 
 /* The entries that describe the file, the task's state or the log, and not event time. */
-static const char untimed_entries[] = {
-    METADATA_DONE,      METADATA_CHOSEN,  METADATA_EXPORT,   METADATA_SHAPE,
-    METADATA_TASK,      METADATA_STATE,   METADATA_GROUPING, METADATA_REMOVED,
-    METADATA_DELETIONS, METADATA_AWAITED, METADATA_CLAIMED,  METADATA_UNUSED,
-    METADATA_MEANINGS,  METADATA_LOAD,    METADATA_FEEDS,    0};
+static const char untimed_entries[] = {METADATA_DONE,
+                                       METADATA_CHOSEN,
+                                       METADATA_EXPORT,
+                                       METADATA_SHAPE,
+                                       METADATA_TASK,
+                                       METADATA_STATE,
+                                       METADATA_GROUPING,
+                                       METADATA_REMOVED,
+                                       METADATA_DELETIONS,
+                                       METADATA_AWAITED,
+                                       METADATA_CLAIMED,
+                                       METADATA_UNUSED,
+                                       METADATA_MEANINGS,
+                                       METADATA_LOAD,
+                                       METADATA_FEEDS,
+                                       METADATA_OWES_ROW,
+                                       0};
 
 struct offset_list {
     struct broker_offset *items;

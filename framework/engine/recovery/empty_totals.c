@@ -33,21 +33,76 @@ static enum status find_record(const struct environment *env, uint32_t node, boo
     return STATUS_OK;
 }
 
-enum status empty_totals_store(const struct environment *env, struct task *task,
+static bool has_timed_reader(const struct graph *graph, uint32_t node)
+{
+    for (uint32_t n = 0; n < graph->node_count; n++) {
+        if (n != node && graph->nodes[n].timed && graph_reaches(graph, node, n, GRAPH_ANYWHERE)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum status lacks_row(const struct environment *env, struct instance *instance, bool *lacks,
+                             struct error *error)
+{
+    const struct graph_lasting *lasting = &instance->graph_node->lasting;
+    bool has_state = lasting->key == NULL || !has_key(env, instance->task, lasting);
+    TRY(has_state ? STATUS_OK : task_has_state(instance, &has_state, error));
+    *lacks = !has_state;
+    return STATUS_OK;
+}
+
+enum status empty_totals_claim(const struct environment *env, struct assigned_task *assigned,
                                struct error *error)
 {
-    for (size_t i = 0; i < task->instance_count; i++) {
-        struct instance *instance = &task->instances[i];
-        const struct graph_lasting *lasting = &instance->graph_node->lasting;
-        if (lasting->key == NULL || !has_key(env, task, lasting)) {
-            continue;
+    assigned->owes_row = false;
+    for (size_t i = 0; i < assigned->task->instance_count; i++) {
+        struct instance *instance = &assigned->task->instances[i];
+        bool lacks = false, has_record = false;
+        TRY(lacks_row(env, instance, &lacks, error));
+        if (lacks && env->options.until_end && !has_timed_reader(env->graph, instance->node)) {
+            assigned->owes_row = true;
+        } else if (lacks) {
+            TRY(instance->graph_node->lasting.gets_each_record
+                    ? find_record(env, instance->node, &has_record, error)
+                    : STATUS_OK);
+            TRY(has_record ? STATUS_OK : continuations_begin_empty_total(instance, error));
         }
-        bool has_row = false;
-        TRY(task_has_state(instance, &has_row, error));
-        if (!has_row && lasting->gets_each_record) {
-            TRY(find_record(env, instance->node, &has_row, error));
-        }
-        TRY(has_row ? STATUS_OK : continuations_begin_empty_total(instance, error));
     }
     return STATUS_OK;
+}
+
+enum status empty_totals_write(const struct environment *env, struct assigned_task *assigned,
+                               char metadata[BROKER_METADATA_SIZE], struct error *error)
+{
+    bool lacks = false;
+    for (size_t i = 0; assigned->owes_row && !lacks && i < assigned->task->instance_count; i++) {
+        TRY(lacks_row(env, &assigned->task->instances[i], &lacks, error));
+    }
+    assigned->owes_row = lacks;
+    if (lacks) {
+        (void)metadata_add(metadata, METADATA_OWES_ROW, 0, 1);
+    }
+    return STATUS_OK;
+}
+
+/* A row that fails and is skipped leaves no state, so each claim asks for it only once. */
+enum status empty_totals_settle(const struct environment *env, struct assigned_task *assigned,
+                                struct error *error)
+{
+    struct task *task = assigned->task;
+    enum status status = STATUS_OK;
+    assigned->owes_row = false;
+    task_begin_work(task, env_wall_ms(env));
+    for (size_t i = 0; status == STATUS_OK && i < task->instance_count; i++) {
+        bool lacks = false;
+        status = lacks_row(env, &task->instances[i], &lacks, error);
+        if (status == STATUS_OK && lacks) {
+            status = continuations_begin_empty_total(&task->instances[i], error);
+        }
+    }
+    task_end_work(task);
+    task_reschedule(task);
+    return status == STATUS_OK ? continuations_load(task, error) : status;
 }

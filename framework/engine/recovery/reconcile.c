@@ -491,7 +491,7 @@ static enum status write_claim(struct reconciler *reconciler, bool started, bool
         TRY(task_store_grace(assigned->task, error));
         TRY(try_operators(reconciler, error));
         TRY(task_shape_store_rewrites(assigned, error));
-        TRY(empty_totals_store(reconciler->env, assigned->task, error));
+        TRY(empty_totals_claim(reconciler->env, assigned, error));
         TRY(task_open_sorters(assigned->task, error));
         return watermark_claim_first(assigned, error);
     }

@@ -15,7 +15,8 @@
 /* Checks that the group has committed a topic to its end. An unfinished task (C3) may yet write
    results that this worker has to read. `held` is NULL unless a source holds event time. */
 static enum status check_topic(const struct environment *env, struct consumer *consumer,
-                               uint32_t index, struct fetch *held, bool *done, struct error *error)
+                               uint32_t index, struct fetch *held, bool *done, bool *owes_row,
+                               struct error *error)
 {
     const char *topic = env->graph->topics[index].name;
     const struct topic_facts *facts = &env->options.topics[index];
@@ -36,6 +37,7 @@ static enum status check_topic(const struct environment *env, struct consumer *c
                 (offsets[p].offset >= larger(ends[p], 0) ||
                  (held != NULL && fetch_awaits_table(held, index, (int32_t)p))) &&
                 metadata_find(offsets[p].metadata, METADATA_UNFINISHED, 0, 0) == 0;
+        *owes_row |= metadata_find(offsets[p].metadata, METADATA_OWES_ROW, 0, 0) == 1;
     }
     return STATUS_OK;
 }
@@ -163,14 +165,16 @@ enum status until_end_check(const struct environment *env, const struct assignme
         TRY(fetch_ask(&fetch, error));
         fetch_evaluate(&fetch);
     }
-    bool reached = has_reached_time(&fetch);
+    bool reached = has_reached_time(&fetch), owes_row = false;
     struct fetch *held = fetch_is_held(&fetch) ? &fetch : NULL;
     for (uint32_t t = 0; t < env->graph->topic_count && reached; t++) {
         if (graph_is_input(&env->graph->topics[t])) {
-            TRY(check_topic(env, assignment_consumer(assignment), t, held, &reached, error));
+            TRY(check_topic(env, assignment_consumer(assignment), t, held, &reached, &owes_row,
+                            error));
         }
     }
-    reached = reached && (env->options.close_windows || !awaits_jump(env, &fetch));
+    progress->lacks_only_rows = reached && owes_row;
+    reached = reached && !owes_row && (env->options.close_windows || !awaits_jump(env, &fetch));
     if (has_stopped && reached) {
         log_info("task",
                  "records that came after the start of this run are left for the next one%s",
