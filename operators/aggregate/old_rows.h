@@ -10,7 +10,7 @@
 
 #include "groups.h"
 
-/** For "emit": "change". Call this before the state of a key changes. `*old_row` is null if the next
+/** For "emit": "change". Call this before a key's state changes. `*old_row` is null if the next
  *  result counts as changed. `loaded` is the group of a table, and else NULL. */
 leat_status old_rows_find(const struct windows *windows, leat_context *ctx, leat_bytes key,
                           leat_bytes stored, const struct group *loaded, leat_bytes *old_row);

@@ -176,7 +176,7 @@ leat_status results_forward_change(const struct results *results, leat_context *
         leat_count_filtered(ctx);
         return LEAT_OK;
     }
-    /* `having` may read the timestamp and the headers, so the same row can pass once and fail next. */
+    /* `having` may read the timestamp and the headers, so the same row may fail this time. */
     return forward_having(results, ctx, *result, result->key, 0, RESULT_REPEATS, &(bool){true});
 }
 

@@ -9,7 +9,7 @@
  * a task has at most one scan, which the store `scan` holds meanwhile.
  *
  * Most changes have one batch and at most one report. They need neither timers nor that store: if
- * the report fails, the host repeats the change with RECORD_WITHOUT_RESULT. Where each failure stops
+ * the report fails, the host repeats the change with RECORD_WITHOUT_RESULT. If each failure stops
  * the job, no report needs a timer, and a batch of small rows gives its results at once.
  */
 #include "base/rewrite.h"

@@ -20,7 +20,7 @@
 struct group_progress {
     int64_t offset_sum, since_us;
     bool
-        lacks_only_rows; /* A check has found all done but empty totals (recovery/empty_totals.h). */
+        lacks_only_rows; /* All is done but the empty totals (recovery/empty_totals.h). */
 };
 
 /** Sets `done`. If so, it counts the timers too. */

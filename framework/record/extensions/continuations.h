@@ -21,8 +21,8 @@ typedef leat_status leat_resume(void *self, leat_context *, const leat_record *,
  *  for each key that it knows to have no row. Its later positions begin with this byte too. */
 enum { CONTINUATION_REWRITE = 'w' };
 
-/** The host resumes a node that has LEAT_PARTS_LASTS at a position of this one byte, if no record may
- *  ever reach it. The record has the lasting key. */
+/** The host resumes a node that has LEAT_PARTS_LASTS at a position of this one byte, if no record
+ *  has reached it. The record has the lasting key. */
 enum { CONTINUATION_EMPTY_TOTAL = 't' };
 
 struct leat_continuations {

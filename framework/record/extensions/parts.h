@@ -139,8 +139,8 @@ static inline bool leat_stops_at_failure(leat_context *ctx)
     return parts != NULL && parts->stops_at_failure(ctx);
 }
 
-/** In init. Whether a result that fails in any node stops the job, and none is tried again or sent to
- *  a service in the node's task. Several results may then share a callback. */
+/** In init. Whether a result that fails in any node stops the job, and the node's task retries
+ *  none and calls no service. Several results may then share a callback. */
 static inline bool leat_job_stops_at_failure(leat_context *ctx)
 {
     const struct leat_parts *parts = leat_extension(ctx, LEAT_PARTS);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Plan emit: decides how far "emit": "commit" and "change" can go without changing the final rows. */
+/* Plan emit: decides how far "emit": "commit" and "change" can go with the same final rows. */
 #include "base/wording.h"
 #include "record/extensions/notes.h"
 #include "record/sql_lexer.h"
