@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "codec/columns.h"
 
+#include "record/ascii.h"
+
 static enum status mark_text_columns(const struct format_options *options, struct type *columns,
                                      struct error *error)
 {
@@ -39,6 +41,19 @@ enum status columns_bind(struct format *format, struct error *error)
                                : error_prefix(error, "expected distinct names");
 }
 
+/* Whether a JSON number is more likely a code, as 0E0 and 12e4 are. A program that writes neither a
+   point nor a sign has one digit before a small e, and at most three after it. */
+static bool is_code(const char *number, size_t size)
+{
+    const char *end = number + size;
+    const char *letter = ascii_skip_digits(number, end);
+    if (letter == end || (*letter != 'e' && *letter != 'E') || !ascii_is_digit(letter[1])) {
+        return false;
+    }
+    return *letter == 'E' || letter - number > 1 || size > sizeof "1e308" - 1 ||
+           (*number == '0' && end[-1] != '0');
+}
+
 bool print_cell(struct walk *walk, const struct type_field *column, leat_bytes text,
                 bool decimal_comma)
 {
@@ -55,7 +70,7 @@ bool print_cell(struct walk *walk, const struct type_field *column, leat_bytes t
     if (comma != NULL) {
         *comma = '.';
     }
-    if (leat_json_is_number((leat_bytes){copy, text.size})) {
+    if (leat_json_is_number((leat_bytes){copy, text.size}) && !is_code(text.data, text.size)) {
         return true;
     }
     walk->out.size -= text.size;

@@ -8,7 +8,8 @@
 /** Makes the format's type: a record whose fields are the columns, numbered from 1. Only
  *  those that stay text have a type. */
 enum status columns_bind(struct format *format, struct error *error);
-/** An empty cell is null, one that is a JSON number is that number, and all else is text. */
+/** An empty cell is null, one that is a JSON number is that number, and all else is text. So is a
+ *  code such as 0E0. */
 bool print_cell(struct walk *walk, const struct type_field *column, leat_bytes text,
                 bool decimal_comma);
 /** Whether a format that gets the cells of `source` unchanged needs this column as text. */

@@ -91,6 +91,16 @@ class Schemas(Case):
 
 
 class Numbers(Case):
+    def test_a_code_with_an_e_stays_text(self):
+        lines = "0E0;3E8;12e4;0e8\n1e5;3E+8;1.0E8;-2E3\n1e1000;2e-3;0e0;4E\n"
+        regex = {"type": "regex", "pattern": "(.*);(.*);(.*);(.*)", "columns": COLUMNS}
+        for more in {}, {"sources": {"in": {"topic": "in", "format": regex}}}:
+            with self.subTest(more), harness.Job() as self.job:
+                self.create(**more)
+                self.load(lines)
+                self.job.run()
+                self.assertEqual(self.cells(), [["0E0", "3E8", "12e4", "0e8"], [1e5, 3e8, 1e8, -2e3], ["1e1000", 2e-3, 0, "4E"]])
+
     def test_a_point_that_may_group_thousands_fails_its_record(self):
         self.create()
         self.load("1234.567;12,5;0.125;10.200.100.100\n2.400;1;1;1\n1;1.234,5;1;1\n")
