@@ -61,10 +61,10 @@ leat_bytes leat_json_bytes(leat_context *ctx, const leat_json_field *field);
 
 /* ---- Calls without a status (see leat/operator.h): for operators, not for sink plugins ---- */
 
-/** A scanned number, scaled and rounded as by leat_json_integer. A field that is absent, no number
- *  or out of range rejects the record with its name, and gives 0. */
+/** A scanned number times 10^places. A field that is absent, no number or out of range rejects the
+ *  record with its name, and gives 0. So does one with more places; leat_json_integer rounds it. */
 int64_t leat_field_integer(leat_context *ctx, const leat_json_field *field, int places);
-/** The same, as the nearest double. */
+/** The same, as the nearest double, with any count of places. */
 double leat_field_double(leat_context *ctx, const leat_json_field *field);
 
 /** Writes valid JSON, or rejects the record: names and texts are escaped, and invalid UTF-8 is

@@ -65,8 +65,18 @@ static void reject_range(leat_context *ctx, const leat_json_field *field)
 int64_t leat_field_integer(leat_context *ctx, const leat_json_field *field, int places)
 {
     int64_t integer = 0;
-    if (is_number(ctx, field) && !leat_json_integer(field->text, places, &integer, NULL)) {
+    bool is_exact = true;
+    if (is_number(ctx, field) && !leat_json_integer(field->text, places, &integer, &is_exact)) {
         reject_range(ctx, field);
+        return 0;
+    }
+    if (!is_exact) {
+        leat_reject(ctx,
+                    "the field \"%s\" is %s, which does not fit %d decimal places; round it before "
+                    "this node, or let the plugin read more places, or round down with "
+                    "leat_json_integer",
+                    field->name == NULL ? "" : field->name,
+                    leat_utf8_excerpt(field->text.data, field->text.size).text, places);
         return 0;
     }
     return integer;

@@ -292,7 +292,10 @@ static leat_status keyed_process(leat_context *ctx, void *state, const leat_reco
     if (record->value.data != NULL && leat_json_read(ctx, record->value, &field, 1) != LEAT_OK) {
         leat_reject(ctx, "the value is not an object");
     }
-    int64_t number = field.kind == LEAT_JSON_NUMBER ? leat_field_integer(ctx, &field, 0) : 0;
+    int64_t number = 0;
+    if (field.kind == LEAT_JSON_NUMBER && !leat_json_integer(field.text, 0, &number, NULL)) {
+        leat_reject(ctx, "the number is out of range");
+    }
     call.state->fuel = FUEL;
     fold(&call, record->input + 2 * (int64_t)leat_key(ctx).size);
     run_commands(&call, record->value.data == NULL ? -1 : number);

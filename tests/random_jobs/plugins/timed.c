@@ -106,7 +106,10 @@ static int64_t number_of(leat_context *ctx, leat_bytes value, const char *name)
     if (leat_json_read(ctx, value, &field, 1) != LEAT_OK) {
         leat_reject(ctx, "the value is not an object");
     }
-    int64_t number = field.kind == LEAT_JSON_NUMBER ? leat_field_integer(ctx, &field, 0) : 0;
+    int64_t number = 0;
+    if (field.kind == LEAT_JSON_NUMBER && !leat_json_integer(field.text, 0, &number, NULL)) {
+        leat_reject(ctx, "the number is out of range");
+    }
     return (number % MODULUS + MODULUS) % MODULUS;
 }
 

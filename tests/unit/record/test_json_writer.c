@@ -190,7 +190,8 @@ BODY(real)
 
 Test(json_writer, reads_numbers)
 {
-    expect(cents, "{\"n\":12.349}", "{\"n\":1234}");
+    expect(cents, "{\"n\":12.3400}", "{\"n\":1234}");
+    refuse(cents, "{\"n\":12.349}", LEAT_ERR_RECORD, "\"n\" is 12.349, which does not fit 2");
     expect(real, "{\"n\":0.25000000000000000000000000000000000000000e1}", "{\"n\":2.5}");
     refuse(cents, "{}", LEAT_ERR_RECORD, "\"n\" is missing");
     refuse(cents, "{\"n\":1e17}", LEAT_ERR_RECORD, "\"n\" is 1e17, which is out of range");
