@@ -38,7 +38,6 @@ struct over_column {
     size_t argument_index, fallback_index, name_index; /* These index the node's expressions. */
 
     /* frames.c writes this. */
-    bool warned_of_order;
 };
 
 static inline bool over_column_adds(const struct over_column *column)

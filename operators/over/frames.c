@@ -357,20 +357,11 @@ static bool is_number(leat_bytes json)
     return first_byte(json) == '-' || (first_byte(json) >= '0' && first_byte(json) <= '9');
 }
 
-/* Returns whether `value` is at least as good as `other`. As in `aggregate`, a text among numbers
-   never wins. To fail the record instead would let one text fail all later numbers of its key. */
+/* Returns whether `value` is at least as good as `other`. Only the state of an older release has
+   texts among numbers, and there they never win. */
 static bool beats(leat_context *ctx, struct over_column *column, leat_bytes value, leat_bytes other)
 {
     if (is_number(value) != is_number(other)) {
-        if (!column->warned_of_order) {
-            column->warned_of_order = true;
-            leat_warn_once(
-                ctx, "texts_and_numbers",
-                "%s %s has got both numbers and other values, which count only where the frame has "
-                "no number; cast its argument to one type",
-                leat_is_view(ctx) ? "the frame of" : "the column",
-                leat_spell(ctx, leat_is_view(ctx) ? column->argument : column->name, "\"").text);
-        }
         return is_number(value);
     }
     int order = leat_bytes_compare(sorted_order(ctx, &column->times, value),
@@ -422,6 +413,23 @@ static leat_status check_scalar(leat_context *ctx, const struct over_column *col
     return LEAT_OK;
 }
 
+/* Fails a value that cannot be compared with `other`, which is in a frame with it. */
+static leat_status check_mix(leat_context *ctx, const struct over_column *column, leat_bytes value,
+                             leat_bytes other)
+{
+    if (is_null(value) || is_null(other) || is_number(value) == is_number(other)) {
+        return LEAT_OK;
+    }
+    const leat_bytes text = is_number(value) ? other : value;
+    return leat_fail(ctx, LEAT_ERR_RECORD,
+                     "%.100s: %s has both numbers and the value %s in a frame; write "
+                     "TRY_CAST(%.100s AS DOUBLE) to leave the texts out, or cast it to TEXT to "
+                     "compare all as texts. Both need a reset",
+                     leat_is_view(ctx) ? leat_spell(ctx, column->argument, "").text : column->label,
+                     column->numbers.function, leat_utf8_excerpt(text.data, text.size).text,
+                     leat_spell(ctx, column->argument, "").text);
+}
+
 static leat_status advance_extreme(leat_context *ctx, struct over_column *column,
                                    struct over_row row, leat_bytes *result)
 {
@@ -432,13 +440,22 @@ static leat_status advance_extreme(leat_context *ctx, struct over_column *column
         candidates.first = find_range(ctx, column, candidates, row.number);
     }
     struct over_row best = {.value = null_json};
+    bool is_best_leaving = false;
     if (candidates.end > candidates.first) {
         best = read_candidate(ctx, column, candidates.first);
-        if (!column->is_range && column->rows > 0 &&
-            row.number - best.number >= (uint64_t)column->rows) {
-            leat_map_remove(ctx, MAP, slot_name(ctx, column, candidates.first++));
-        }
+        is_best_leaving = !column->is_range && column->rows > 0 &&
+                          row.number - best.number >= (uint64_t)column->rows;
     }
+    leat_bytes neighbour = best.value;
+    if (is_best_leaving) {
+        leat_map_remove(ctx, MAP, slot_name(ctx, column, candidates.first++));
+    }
+    if (is_best_leaving && !column->has_current) { /* The row meets only those that stay. */
+        neighbour = candidates.end > candidates.first
+                        ? read_candidate(ctx, column, candidates.first).value
+                        : null_json;
+    }
+    TRY(check_mix(ctx, column, row.value, neighbour));
     TRY(time_order_check(&column->times, ctx, row.value));
     bool wins = column->has_current && !is_null(row.value) &&
                 (is_null(best.value) || beats(ctx, column, row.value, best.value));

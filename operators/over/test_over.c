@@ -80,15 +80,30 @@ Test(over, extremes_take_numbers_times_and_texts)
                         "\"2024-05-01T10:00:00+02:00\"", "\"2024-05-01T09:00:00Z\""));
 }
 
-Test(over, a_text_among_numbers_gives_way_with_a_warning)
+Test(over, a_text_among_numbers_fails)
 {
     leat_driver *driver = open_driver(PARAMS("columns", "max(x)" FRAME("1", CURRENT) "y"));
     send_text(driver, "k", "{\"x\":\"n/a\"}");
     expect_output(driver, "k", "{\"x\":\"n/a\",\"y\":\"n/a\"}");
-    expect_warning(driver, "texts_and_numbers", NULL);
+    expect_bad_record(driver, "k", "{\"x\":1}", "both numbers and the value \"n/a\"");
+    send_text(driver, "k", "{\"x\":null}");
+    expect_output(driver, "k", "{\"x\":null,\"y\":\"n/a\"}");
     send_text(driver, "k", "{\"x\":1}");
     expect_output(driver, "k", "{\"x\":1,\"y\":1}");
-    expect_warning(driver, "texts_and_numbers", "the column \"y\"");
+    expect_bad_record(driver, "k", "{\"x\":\"7\"}", "TRY_CAST(x AS DOUBLE)");
+    leat_driver_destroy(driver);
+}
+
+Test(over, a_text_fails_if_it_would_be_among_numbers_in_the_next_frame)
+{
+    leat_driver *driver = open_driver(PARAMS("columns", "min(x)" FRAME("2", BEFORE) "y"));
+    send_text(driver, "k", "{\"x\":1}");
+    expect_output(driver, "k", "{\"x\":1,\"y\":null}");
+    expect_bad_record(driver, "k", "{\"x\":\"a\"}", "both numbers and the value \"a\"");
+    send_text(driver, "k", "{\"x\":null}");
+    expect_output(driver, "k", "{\"x\":null,\"y\":1}");
+    send_text(driver, "k", "{\"x\":\"a\"}");
+    expect_output(driver, "k", "{\"x\":\"a\",\"y\":1}");
     leat_driver_destroy(driver);
 }
 
