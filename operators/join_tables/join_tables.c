@@ -164,7 +164,8 @@ static leat_status report(struct join_tables *join, leat_context *ctx, const lea
 
 /* ---- By key ---- */
 
-/* The rows of the empty key do not match. That key has one result, so a left row hides a right. */
+/* The rows of the empty key do not match. That key has one result, so an outer join takes a row
+ * on only one side. In the state of an older release, a left row may hide a right one. */
 static leat_status change_unmatched(struct join_tables *join, leat_context *ctx,
                                     const leat_record *record)
 {
@@ -174,6 +175,15 @@ static leat_status change_unmatched(struct join_tables *join, leat_context *ctx,
     TRY(joined_row(join->tables[JOINED_RIGHT], key, &right));
     bool before = exists(join, left, left.data == NULL ? right : none);
     bool is_left = record->input == JOINED_LEFT;
+    if (!join->needed[JOINED_LEFT] && record->value.data != NULL &&
+        (is_left ? right : left).data != NULL) {
+        return leat_fail(ctx, LEAT_ERR_RECORD,
+                         "both tables have a row with an empty key; these do not match, and an "
+                         "outer join has only one result for a key. Leave one of them out with %s",
+                         leat_is_view(ctx) ? "WHERE in a view before the join"
+                         : is_left         ? "\"where\": {\"left\": \"key <> ''\"}"
+                                           : "\"where\": {\"right\": \"key <> ''\"}");
+    }
     bool changes = record->value.data != NULL || (is_left ? left : right).data != NULL;
     TRY(leat_put(join->tables[record->input], key, record->value));
     if (!changes || (!is_left && (left.data != NULL || join->needed[JOINED_LEFT]))) {
