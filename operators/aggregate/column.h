@@ -132,11 +132,9 @@ struct column {
     bool hidden;         /* It is a call in a formula (formulas.h), and results do not show it. */
     bool repeats_number; /* It reads the same number as the column before it. */
     bool is_fallback, has_fallback;
-    bool of_row;     /* Its argument is a row, as in count(DISTINCT (a, b)). */
-    bool keeps_null; /* An argument that is absent or null counts, as null. */
-    bool had_text;   /* min or max has had a text among its counted values in this task. */
-    /* min or max has read a number with a leading zero, such as "01067". */
-    bool had_code;
+    bool of_row;         /* Its argument is a row, as in count(DISTINCT (a, b)). */
+    bool keeps_null;     /* An argument that is absent or null counts, as null. */
+    bool had_text;       /* min or max has had a text among its counted values in this task. */
     bool in_entries;     /* The column has counted values (entries.h). */
     bool is_field;       /* The column is a bare field. */
     bool names_group;    /* It is a bare field that is equal in all records of a group. */

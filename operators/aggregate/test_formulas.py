@@ -114,14 +114,15 @@ class Columns(harness.TestCase):
     def test_string_agg_writes_what_it_computes_as_a_cast_does(self):
         self.check({"string_agg(mod(qty, 4), ',')": "3,3,3", "string_agg(qty > 5, ',' ORDER BY price)": "true,false,true"})
 
-    def test_warnings(self):
-        quoted = [{"shop": 1, "x": x} for x in ("9", "10")]
-        for column, values, node, warning in [
-            ("max_by(shop, x)", quoted, {}, "x::double"),
-            ("max(x)", [{"shop": 1, "x": "01067"}], {}, "max_text"),
-        ]:
-            with self.subTest(column), harness.Job() as self.job:
-                self.assertIn(warning, self.run_with([f"{column} AS c"], values, node=node))
+    def test_numbers_that_are_ordered_as_texts_cause_a_warning(self):
+        self.assertIn("x::double", self.run_with(["max_by(shop, x) AS c"], [{"shop": 1, "x": x} for x in ("9", "10")]))
+
+    def test_a_code_fails_in_min_and_max_until_the_file_says_what_it_is(self):
+        rows = [{"shop": 1, "x": x} for x in ("10115", "01067")]
+        with harness.Job() as self.job:
+            self.assertRegex(self.run_with(["min(x) AS c"], rows, code=1), r"01067.*min_text.*x::double")
+        with harness.Job() as self.job:
+            self.check({"min_text(x)": "01067", "min(x::double)": 1067}, rows)
 
     def test_select_divides_each_kind_of_mean_with_its_fraction(self):
         columns = ["mean(qty) AS a", "sum(qty) / count(*) AS b", "coalesce(avg(qty), 0) AS c", "count(*) AS n"]

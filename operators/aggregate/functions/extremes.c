@@ -44,19 +44,20 @@ static leat_status refuse_mix(const struct call *call, leat_bytes json)
                      leat_spell(call->ctx, column->argument.text, "").text, column->function->name);
 }
 
-/* A code such as "01067" counts as a number, and the result lacks its zero. */
-static void check_code(const struct call *call, leat_bytes text)
+/* As a number, a code such as "01067" would lose its zero, and as a text "9" would be above it. */
+static leat_status check_code(const struct call *call, leat_bytes text)
 {
     const unsigned char *digits = text.data;
-    if (text.size > 1 && digits[0] == '0' && isdigit(digits[1]) && !call->column->had_code) {
-        call->column->had_code = true;
-        leat_warn_once(
-            call->ctx, "code_as_number",
-            "the column \"%.100s\" reads \"%s\" as a number, without its first zero; use "
-            "%s_text to keep a text, or write %.100s::double",
-            call->column->name, leat_utf8_excerpt(text.data, text.size).text,
-            call->column->function->name, call->column->argument.text);
+    const struct column *column = call->column;
+    if (text.size < 2 || digits[0] != '0' || !isdigit(digits[1])) {
+        return LEAT_OK;
     }
+    return leat_fail(call->ctx, LEAT_ERR_RECORD,
+                     "the column %.100s gets \"%s\", which may be a code or a number; use %s_text "
+                     "for codes, or write %.100s::double for numbers. Both need a reset",
+                     column_words(call->ctx, column).text,
+                     leat_utf8_excerpt(text.data, text.size).text, column->function->name,
+                     leat_spell(call->ctx, column->argument.text, "").text);
 }
 
 leat_status extreme_read(const struct call *call, const leat_json_field *field)
@@ -66,7 +67,7 @@ leat_status extreme_read(const struct call *call, const leat_json_field *field)
     bool is_text = field->kind == LEAT_JSON_STRING && !numbers_is_one(text) && !is_marker(text);
     call->total->set = true;
     if (!is_text) {
-        check_code(call, text);
+        TRY(check_code(call, text));
         return exact_read_compared(&column->numbers, call->ctx, text, &call->total->number,
                                    &call->total->text);
     }
