@@ -248,10 +248,12 @@ static bool write_other(struct writer *writer, PyObject *value, int depth)
     }
     /* Both have the operators + and *, with other meanings, so nothing would raise. */
     if (writer->is_state && plain != NULL && PyList_Check(plain)) {
-        leat_warn_once(writer->ctx, "array",
-                       "a %s in ctx.state comes back as a list; store its tolist(), and convert "
-                       "that when you read it",
-                       Py_TYPE(value)->tp_name);
+        Py_DECREF(plain);
+        (void)PyErr_Format(PyExc_TypeError,
+                           "ctx.state cannot hold a %s, since it would come back as a list; store "
+                           "its tolist(), and convert that when you read it",
+                           Py_TYPE(value)->tp_name);
+        return false;
     }
     bool written = plain != NULL && write_value(writer, plain, depth);
     Py_XDECREF(plain);

@@ -72,10 +72,12 @@ class State(Case):
                  to("in", None, "ctx.emit('keyless')"), out(None, "keyless")]
         self.job.test(steps, "--restart-between")
 
-    def test_an_array_that_comes_back_as_a_list_causes_a_warning(self):
+    def test_an_array_fails_since_it_would_come_back_as_a_list(self):
         self.write(OBEDIENT)
         store = "import array; ctx.state = {'a': array.array('i', [1])%s}"
-        self.assertIn("array.array in ctx.state comes back as a list", self.job.test([to("in", "a", store % "")]).stderr)
+        self.job.create_topics()
+        self.job.produce("in", [{"key": "a", "value": store % ""}])
+        self.assertRegex(self.job.run(code=1), r"cannot hold a array\.array, since it would come back as a list.*tolist")
         self.assertEqual(self.job.test([to("in", "a", store % ".tolist()")]).stderr, "")
 
     def test_it_can_be_read_from_outside_and_needs_a_key(self):
