@@ -5,7 +5,7 @@
     bench/nexmark_instructions.py [QUERY...]
 
 A figure is the difference between a run over the stored sample and one over its first fifth, so the start does not count.
-The last two columns are of the job in SQL: the instructions of its operators with the calls that they make, and its scans of JSON.
+The last two columns are of the job in SQL: the instructions of its operators and their calls, and its scans of JSON.
 """
 
 import os

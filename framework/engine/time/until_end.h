@@ -19,8 +19,7 @@
 /** When a worker last saw the group's offsets move. It is zeroed at first. */
 struct group_progress {
     int64_t offset_sum, since_us;
-    bool
-        lacks_only_rows; /* All is done but the empty totals (recovery/empty_totals.h). */
+    bool lacks_only_rows; /* All is done but the empty totals (recovery/empty_totals.h). */
 };
 
 /** Sets `done`. If so, it counts the timers too. */
