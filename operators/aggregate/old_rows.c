@@ -44,7 +44,8 @@ leat_status old_rows_find(const struct windows *windows, leat_context *ctx, leat
                           leat_bytes stored, const struct group *loaded, leat_bytes *old_row)
 {
     *old_row = (leat_bytes){0};
-    if (!windows->only_changes || stored.data == NULL || always_changes(&windows->columns)) {
+    if (!windows->only_changes || windows->only_keys || stored.data == NULL ||
+        always_changes(&windows->columns)) {
         return LEAT_OK;
     }
     leat_record row = {key, .timestamp_ms = -1};

@@ -50,6 +50,8 @@ const leat_param aggregate_parameters[] = {
      "with table: columns may be appended, and lack each stored row until that changes"},
     {"lasting_key", LEAT_PARAM_STRING, "",
      "the group of this key has a result even if it has no rows"},
+    {"only_keys", LEAT_PARAM_BOOL, "false",
+     "with emit change: no reader needs the columns, so only a new or ended group gives a result"},
     {"window_key", LEAT_PARAM_BOOL, "false",
      "the key of a result is KEY@START, with the start of its window in ms"},
     {"table", LEAT_PARAM_BOOL, "false",

@@ -254,6 +254,10 @@ leat_status tables_process_change(const struct windows *windows, leat_context *c
     if (silent) {
         return empty ? results_forget(windows->results, ctx, change->key, 0) : LEAT_OK;
     }
+    if (windows->only_keys && !group.first && !empty) {
+        leat_count_filtered(ctx);
+        return LEAT_OK;
+    }
     return results_forward_change(windows->results, ctx, &result, old_row, group.first);
 }
 

@@ -238,6 +238,9 @@ static void add_node(struct grouping *grouping)
     if (grouping->bound == NULL && grouping->key.count == 0) {
         (void)entry_set_text(job->tree, entry_find(node, "params"), "lasting_key", "all");
     }
+    if (grouping->calls.count == 0 && grouping->bound == NULL) {
+        entry_set_literal(job->tree, entry_find(node, "params"), "only_keys", "true");
+    }
     if (grouping->calls.count == 0) {
         *list_add(job->tree, grouping->calls) = "count(*)";
     }

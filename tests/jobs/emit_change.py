@@ -83,6 +83,15 @@ class InSql(unittest.TestCase):
         self.assertEqual(self.emits(RANKS), {"v_groups": "change"})
         self.assertEqual(self.emits(SECOND + "SET emit = 'update';"), {})
 
+    def test_groups_without_aggregates(self):
+        self.job.write_file("job.sql", SOURCE + """CREATE SOURCE t (id INT, k TEXT, PRIMARY KEY (id));
+            CREATE VIEW v AS SELECT k FROM s GROUP BY k; CREATE SINK out FROM v;
+            CREATE VIEW w AS SELECT DISTINCT k FROM t; CREATE SINK once FROM w;""")
+        row = {"k": "a"}
+        self.job.test([to("s", None, row), out('{"k":"a"}', row), to("s", None, row),
+                       to("t", "1", row | {"id": 1}), out('{"k":"a"}', row, "once"), to("t", "2", row | {"id": 2}),
+                       to("t", "1", None), to("t", "2", None), out('{"k":"a"}', None, "once")])
+
     def test_not_upstream_of_a_reader_that_needs_every_update(self):
         self.assertEqual(self.emits("""CREATE OPERATOR o (most INT) WITH (use = 'aggregate', from = 'v', table = false);
             CREATE SINK out FROM o;"""), {})

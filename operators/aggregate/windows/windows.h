@@ -34,6 +34,7 @@ struct windows {
     bool update;            /* a result for each record, none at the close */
     bool only_changes;      /* A result that repeats the row of its key is left out. */
     bool drops_same_rows;   /* So is the change of a table's row that leaves its arguments alone. */
+    bool only_keys;         /* So is each result of a group but its first and its tombstone. */
     leat_bytes lasting_key; /* It is empty unless a group has a result without rows. */
     uint32_t hash;
     struct columns columns;
