@@ -53,6 +53,7 @@ leat_add_script_test(engine_plugin_timers LABEL engine
 leat_add_script_test(engine_plugin_timers_limits LABEL engine prove COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/plugin_timers.py" Limits)
 leat_add_script_test(engine_quiet LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/quiet.py" Stores Commits)
 leat_add_script_test(engine_bypass LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/bypass.py")
+leat_add_script_test(engine_bypass_timed LABEL engine timed prove COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/bypass_counts.py")
 leat_add_script_test(engine_packs LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/packs.py" Backlog Lag)
 leat_add_script_test(engine_https_settings LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/https_settings.py")
 leat_add_script_test(engine_zone_names LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/zone_names.py")
