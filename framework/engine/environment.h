@@ -67,8 +67,8 @@ struct worker_options {
     atomic_bool *leaves;   /* Once it is set, static members leave the group too; may be NULL. */
     int64_t shape_version; /* See change/shape.h; 0 counts as 1. */
     bool begun;            /* the application had committed offsets or left state before this run */
-    bool offsets_lost;     /* the group had no offset of Leat's, but had written to a repartition */
-    bool state_lost;       /* See lost_state_check. R8 then starts no task empty. */
+    bool offsets_lost; /* the group had no offset of Leat's, but had written to internal topics */
+    bool state_lost;   /* See lost_state_check. R8 then starts no task empty. */
     /* For tests: records per store commit of a restore, and keys per transaction of a replacement.
        0 means 20,000 and 10,000. */
     int64_t restore_batch;

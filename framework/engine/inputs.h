@@ -143,6 +143,13 @@ void inputs_advance(const struct input *input, const struct broker_record *recor
                     const leat_record *deletion, bool failed);
 /** Counts a record of the hand-over, which moves no offset. */
 void inputs_count_handed(const struct input *input);
+/** Adds the entry METADATA_HANDED, for the transaction with this sequence. */
+void inputs_publish_handed(const struct input *input, int64_t sequence,
+                           char metadata[BROKER_METADATA_SIZE]);
+struct commit_marker;
+/** Whether a state may lack records that the hand-over has given to this input. NULL is the empty
+ *  state. */
+bool inputs_lacks_handed(const struct input *input, const struct commit_marker *state);
 /** Adds the entries on the deletions before `next` to the metadata of that offset, if they fit. */
 void inputs_publish_deletions(const struct input *input, char metadata[BROKER_METADATA_SIZE]);
 /** The broker has committed `next` of each input. */

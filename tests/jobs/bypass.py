@@ -3,6 +3,7 @@
 """One worker passes records on in memory. The simulator has the faults and the timing; this has what a user sees."""
 import collections
 import json
+import shutil
 import socket
 import subprocess
 import unittest
@@ -18,7 +19,7 @@ def payments(count, first=0):
     return [{"key": str(n), "value": {"who": f"w{n % 7}", "x": n}} for n in range(first, first + count)]
 
 
-class Bypass(harness.TestCase):
+class Totals(harness.TestCase):
     def define(self, node=None, **settings):
         self.job.write({"application": "t", "sources": {"in": {"topic": "in"}}, "operators": {"n": node or TOTALS},
                         "sinks": {"out": {"topic": "out", "from": "n"}}, **settings})
@@ -37,6 +38,8 @@ class Bypass(harness.TestCase):
         self.assertEqual(len(results), count)
         self.assertEqual({record["key"]: json.loads(record["value"])["total"] for record in results}, right)
 
+
+class Bypass(Totals):
     def test_one_worker_writes_nothing_to_the_repartition_and_others_go_on_with_its_state(self):
         self.define(broker={"directory": "data", "membership": "dynamic"})
         self.job.produce("in", payments(3000))
@@ -90,6 +93,56 @@ class Bypass(harness.TestCase):
 
         harness.wait_until(lambda: json.loads(read("status.json"))["bypass"], lambda: read("status.json"))
         self.assertRegex(read("metrics"), r"(?m)^leat_bypass\b.* 1$")
+
+
+class Losses(Totals):
+    """The offsets of a repartition do not move, so they do not tell how far a state has come."""
+
+    def setUp(self):
+        super().setUp()
+        self.define(broker={"directory": "data", "membership": "dynamic"}, state={"directory": "state"})
+        self.job.produce("in", payments(100))
+        self.job.run()
+
+    def go_back_to_a_copy(self, *options):
+        """Runs 100 more payments, and then loses the changelog and all but an older copy of the stores."""
+        self.job.call("state", "save", "copy")
+        self.job.produce("in", payments(100, 100))
+        self.job.run(*options)
+        self.job.call("topics", "delete", "t-n_by-changelog")
+        shutil.rmtree(self.job.folder / "state")
+        shutil.copytree(self.job.folder / "copy", self.job.folder / "state")
+
+    def test_lost_offsets_stop_the_job(self):
+        self.job.broker_tool("local:data", "forget", "t")
+        shutil.rmtree(self.job.folder / "state")
+        self.assertIn("would count its records twice", self.job.run(code=1))
+        self.assert_totals(100)
+
+    def test_an_old_state_is_refused_for_the_records_that_it_lacks(self):
+        self.go_back_to_a_copy()
+        self.assertRegex(self.job.run("--continue-from", "state", code=1), "is refused.*in memory")
+        self.assertRegex(self.job.run("--continue-from", "offsets"), "in memory.*missing from the state")
+
+    def test_an_old_state_goes_on_if_the_topic_has_all_records_since(self):
+        self.go_back_to_a_copy(*harness.NO_BYPASS)
+        self.job.run("--continue-from", "state")
+        self.job.produce("in", payments(7, 200))
+        self.job.run()
+        last = {record["key"]: json.loads(record["value"])["total"] for record in self.job.consume("out")}
+        self.assertEqual(sum(last.values()), sum(range(207)))
+
+    def test_an_older_copy_of_the_broker_does_not_delete_the_newer_store(self):
+        shutil.copytree(self.job.folder / "data", self.job.folder / "older")
+        self.job.produce("in", payments(100, 100))
+        self.job.run()
+        self.assertIn("it stays there", self.job.run("--set", "broker.directory=older"))
+
+    def test_another_broker_does_not_delete_the_store(self):
+        shutil.rmtree(self.job.folder / "data")
+        self.job.create_topics(partitions=3)
+        for _ in range(2):
+            self.assertIn("it stays there", self.job.run())
 
 
 if __name__ == "__main__":

@@ -43,6 +43,16 @@ static enum status refuse_deleted(const struct choice *choice, struct error *err
             : "");
 }
 
+static enum status refuse_handed(const struct input *input, struct error *error)
+{
+    return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
+                     "task %s: --continue-from is refused, and nothing was changed: the state "
+                     "lacks records that were passed on in memory, so topic %s does not have them. "
+                     "To go on: run --continue-from offsets (the state lacks these records); or "
+                     "run topology reset FILE --to beginning, which tells what it would lose",
+                     input->assigned->task->name, input->topic);
+}
+
 __attribute__((format(printf, 4, 5))) static void
 warn_of_range(const struct choice *choice, int64_t from, int64_t to, const char *format, ...)
 {
@@ -102,6 +112,13 @@ enum status chosen_offset_apply(const struct environment *env, const struct inpu
                             .held = held != NULL ? held->offset : BROKER_NO_OFFSET,
                             .next = held != NULL && (from_state || lost) ? held->offset
                                                                          : input->committed};
+    if (inputs_lacks_handed(input, state)) {
+        TRY(from_state ? refuse_handed(input, error) : STATUS_OK);
+        log_warn("recovery",
+                 "records that were passed on in memory, in place of topic %s partition %" PRId32
+                 ", are missing from the state task=%s",
+                 input->topic, input->partition, input->assigned->task->name);
+    }
     TRY(broker_log_range(env->broker, input->topic, input->partition, &choice.start, &choice.end,
                          error));
     if (choice.next > choice.end || (lost && choice.start == 0 && !env->options.offsets_lost)) {

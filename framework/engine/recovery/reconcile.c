@@ -30,6 +30,7 @@ struct reconciler {
     struct local_store *store;
     struct replacement *replacement; /* under way, or NULL */
     bool resets;                     /* That replacement carries out a reset. */
+    bool has_replaced;               /* One was finished. */
 };
 
 /* What one self-check works with. */
@@ -163,26 +164,44 @@ static bool follows(const struct commit_marker *marker, const struct commit_mark
            marker->sequence >= other->sequence;
 }
 
-/* Whether `marker` follows `other`, or is as far in every input. */
-static bool reaches(const struct commit_marker *marker, const struct commit_marker *other)
+/* Returns a positive number if `marker` is further than `other` in an input and behind it in none,
+   and 0 if their offsets are equal. */
+static int compare_offsets(const struct commit_marker *marker, const struct commit_marker *other)
 {
-    for (uint32_t i = 0; i < other->offset_count; i++) {
+    int order = 0;
+    for (uint32_t i = 0; i < other->offset_count && order >= 0; i++) {
         const struct marker_offset *at = &other->offsets[i];
         const struct marker_offset *own = marker_find(marker, at->topic, at->partition);
-        if (own == NULL || marker_offset_compare(own, at->offset, at->done) < 0) {
-            return follows(marker, other);
-        }
+        int here = own == NULL ? -1 : marker_offset_compare(own, at->offset, at->done);
+        order = here != 0 ? here : order;
     }
-    return true;
+    return order;
 }
 
-/* Whether a kept store is of no use beside the present state. An import has replaced any state from
-   before it on purpose, however far that had come. */
-static bool supersedes(const struct commit_marker *present, const struct replacement *kept)
+/* Whether `marker` follows `other`, or is as far in every input and has all handed records. */
+static bool reaches(const struct assigned_task *assigned, const struct commit_marker *marker,
+                    const struct commit_marker *other)
 {
-    const struct commit_marker *marker = replacement_marker(kept);
-    return marker == NULL || reaches(present, marker) ||
-           replacement_is_before_import(kept, present);
+    bool is_as_far = compare_offsets(marker, other) >= 0;
+    FOR_EACH_INPUT (input, assigned) {
+        is_as_far &= !inputs_lacks_handed(input, marker);
+    }
+    return is_as_far || follows(marker, other);
+}
+
+/* Whether a kept store is of no use beside the present state. The hand-over moves no offsets, so
+   equal ones prove nothing for a task that reads only repartitions. An import has replaced any
+   state from before it on purpose, however far that had come. */
+static bool supersedes(const struct check *check)
+{
+    const struct commit_marker *kept = replacement_marker(check->kept);
+    if (kept == NULL || follows(check->present, kept) ||
+        replacement_is_before_import(check->kept, check->present)) {
+        return true;
+    }
+    int order = compare_offsets(check->present, kept);
+    bool reads_source = check->reconciler->assigned->inputs[0].source != NULL;
+    return order > 0 || (order == 0 && (reads_source || check->reconciler->has_replaced));
 }
 
 /* Whether the metadata of all offsets name this sequence, and if `id` is given, its instance. */
@@ -284,9 +303,10 @@ static enum status apply_continue_from(struct check *check, struct error *error)
     if (from == CONTINUE_NOTHING || (from == CONTINUE_STATE && kept == NULL && present == NULL)) {
         return stop(check, error);
     }
-    bool use_kept = kept != NULL &&
-                    (present == NULL ||
-                     !(from == CONTINUE_STATE ? follows(present, kept) : reaches(present, kept)));
+    bool use_kept =
+        kept != NULL &&
+        (present == NULL ||
+         !(from == CONTINUE_STATE ? follows(present, kept) : reaches(assigned, present, kept)));
     for (size_t i = 0; i < assigned->input_count; i++) {
         TRY(chosen_offset_apply(check->reconciler->env, &assigned->inputs[i],
                                 use_kept ? kept : present, error));
@@ -374,7 +394,7 @@ enum status reconciler_check_state(struct reconciler *reconciler, struct consume
     enum status status = STATUS_OK;
     if ((mismatch && !explained) || state_is_gone(&check)) {
         status = resolve_mismatch(&check, error);
-    } else if (check.present != NULL && supersedes(check.present, check.kept)) {
+    } else if (check.present != NULL && supersedes(&check)) {
         delete_aside(reconciler);
     } else if (kept != NULL) {
         AUTO_FREE char *path = directory_kept(directory);
@@ -400,10 +420,11 @@ void reconciler_give_up(struct reconciler *reconciler)
         kept == NULL) {
         return;
     }
-    bool newer = checkpoint_load(assigned->checkpoint, &error) == STATUS_OK &&
-                 checkpoint_sequence(assigned->checkpoint) > 0 &&
-                 checkpoint_content(assigned->checkpoint) == CONTENT_COMPLETE &&
-                 reaches(checkpoint_marker(assigned->checkpoint), replacement_marker(kept));
+    bool newer =
+        checkpoint_load(assigned->checkpoint, &error) == STATUS_OK &&
+        checkpoint_sequence(assigned->checkpoint) > 0 &&
+        checkpoint_content(assigned->checkpoint) == CONTENT_COMPLETE &&
+        reaches(assigned, checkpoint_marker(assigned->checkpoint), replacement_marker(kept));
     replacement_destroy(kept);
     if (!newer) {
         task_detach_store(assigned->task);
@@ -533,6 +554,7 @@ uint64_t reconciler_finish(struct reconciler *reconciler)
     }
     /* A store from before a reset could later pass for the newer state. */
     bool is_obsolete = kept || reconciler->resets;
+    reconciler->has_replaced |= reconciler->replacement != NULL;
     reconciler_cancel(reconciler);
     if (is_obsolete) {
         delete_aside(reconciler);

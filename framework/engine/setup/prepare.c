@@ -471,14 +471,28 @@ static enum status was_written(struct broker *broker, const char *topic, int32_t
                : STATUS_OK;
 }
 
-/* A transaction that wrote to a repartition has committed offsets too. So if the group has none of
+/* Whether a topic is a repartition, or the changelog of a state that reads only those. The
+   hand-over writes to the changelog alone. */
+static bool is_behind_repartition(const struct graph *graph, uint32_t topic)
+{
+    for (uint32_t s = 0; s < graph->sub_topology_count; s++) {
+        const struct graph_sub_topology *sub = &graph->sub_topologies[s];
+        if (sub->stateful && sub->changelog_topic == topic) {
+            return graph->topics[sub->inputs[0]].role == TOPIC_REPARTITION;
+        }
+    }
+    return graph->topics[topic].role == TOPIC_REPARTITION;
+}
+
+/* A transaction that wrote to such a topic has committed offsets too. So if the group has none of
    Leat's offsets, it has lost them. */
 static enum status find_lost_offsets(const struct survey *survey, struct error *error)
 {
     ensure(!survey->topics->begun);
     for (uint32_t t = 0; t < survey->graph->topic_count; t++) {
         const struct graph_topic *topic = &survey->graph->topics[t];
-        int32_t count = topic->role == TOPIC_REPARTITION ? existing_partitions(survey, t) : 0;
+        int32_t count =
+            is_behind_repartition(survey->graph, t) ? existing_partitions(survey, t) : 0;
         for (int32_t p = 0; p < count && !survey->topics->offsets_lost; p++) {
             TRY(was_written(survey->broker, topic->name, p, &survey->topics->offsets_lost, error));
         }
