@@ -52,7 +52,8 @@ class Counts(harness.TestCase):
 
     def load_events(self):
         events = self.job.folder / self.job.write_file("events.jsonl", nexmark.generate(EVENTS, 1000))
-        return nexmark.Nexmark(self.job.program, f"local:{self.job.folder / 'data'}", self.job.folder, events, 2, nexmark.SQL_FOLDER)
+        broker = f"local:{self.job.folder / 'data'}"
+        return nexmark.Nexmark(self.job.program, broker, self.job.folder, events, 2, nexmark.SQL_FOLDER)
 
     def load_payments(self, **operators):
         topology = json.loads((ROOT / "bench" / "jobs" / "hourly.json").read_text())
