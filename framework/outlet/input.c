@@ -459,6 +459,15 @@ static bool is_dated(const struct sink *sink)
     return sink->source != NULL && source_time_used(sink->source);
 }
 
+/* Whether no batch takes the buffered record. */
+static bool is_left_out(const struct input *input, size_t index)
+{
+    const struct sink *sink = input->sink;
+    return queue_is_handled(&input->queue, index) ||
+           (sink->codec != NULL &&
+            format_is_header_row(sink->formats.value, queue_view(&input->queue, index).value));
+}
+
 /* Fills `records` with those of the first `*covered` buffered ones that are to be written, and
    returns their number. It ends before a record that cannot be converted, and lowers
    `*covered` when the decoded records reach the size of a batch. */
@@ -469,7 +478,7 @@ static size_t collect(struct input *input, size_t *covered, struct arena *arena,
     bool dated = is_dated(sink);
     size_t count = 0;
     for (size_t i = 0; i < *covered; i++) {
-        if (queue_is_handled(&input->queue, i)) {
+        if (is_left_out(input, i)) {
             continue;
         }
         if (!convert(input, i, dated, arena, &records[count], &input->failure)) {
@@ -785,7 +794,7 @@ static enum status collect_whole(struct attempt *attempt, struct arena *arena, l
     bool fixed = intent_is_open(&input->intent);
     bool dated = is_dated(input->sink);
     for (size_t i = 0; i < attempt->covered; i++) {
-        if (queue_is_handled(&input->queue, i)) {
+        if (is_left_out(input, i)) {
             continue;
         }
         struct error why;

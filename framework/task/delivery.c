@@ -88,6 +88,13 @@ enum status task_refuse_record(struct task *task, uint32_t node, int64_t wall_ms
     return task_finish_work(task, error);
 }
 
+enum status task_pass_record(struct task *task, int64_t wall_ms, struct error *error)
+{
+    TRY(task_save_step(task, error));
+    task_begin_work(task, wall_ms);
+    return task_finish_work(task, error);
+}
+
 /* ---- To a topic ---- */
 
 static struct formats sink_formats(const struct task *task, uint32_t node)

@@ -3,6 +3,7 @@
 """The types of cells: from the schema that they are written with, and by the keys `text` and `decimal`."""
 
 import json
+import sqlite3
 import unittest
 
 import harness
@@ -88,6 +89,38 @@ class Schemas(Case):
                               ({"code": "", "count": "007"}, "expected a number"),
                               ({"code": "", "open": "true"}, "expected true or false")]:
             self.assertIn(reason, self.job.call("produce", "out", given=json.dumps(value), code=1).stderr)
+
+
+class HeaderRows(Case):
+    LINES = ("\ufeffCode;NOTE;open;count\r\n", "a;x;y;1714564800000", '"code";"note";"open";"count"',
+             "code;note;open;1714564800001", "code;note;open;count")
+
+    def send(self, **more):
+        self.create(**more)
+        self.job.produce("in", [{"key": "k", "value": line} for line in self.LINES], "--raw")
+
+    def test_a_source_skips_them(self):
+        rows = {"type": "csv", "separator": ";", "columns": COLUMNS}
+        for more in {}, {"timestamp": "count"}:
+            with self.subTest(more), harness.Job() as self.job:
+                self.send(sources={"in": {"topic": "in", "format": rows, **more}})
+                for _ in range(2):
+                    self.assertNotIn("level=warn", self.job.run())
+                    self.assertEqual([row[0] for row in self.cells()], ["a", "code"])
+
+    def test_so_does_a_sink_that_reads_the_source_by_itself(self):
+        insert = {"file": "t.db", "write": "INSERT INTO t VALUES (:value.code)"}
+        self.send(sinks={"db": {"use": "sqlite", "from": "in", "params": insert},
+                         "lines": {"use": "files", "from": "in", "params": {"folder": "lines", "compression": "none"}}})
+        database = sqlite3.connect(self.job.folder / "t.db")
+        self.addCleanup(database.close)
+        database.execute("CREATE TABLE t (code)")
+        for _ in range(2):
+            self.job.run()
+            self.assertEqual([code for code, in database.execute("SELECT code FROM t")], ["a", "code"])
+            text = "".join(file.read_text() for file in sorted(self.job.folder.glob("lines/**/*.jsonl")))
+            self.assertEqual([row["code"] for row in harness.objects(text)], ["a", "code"])
+            self.job.produce("in", [{"key": "k", "value": self.LINES[-1]}], "--raw")
 
 
 class Numbers(Case):

@@ -261,36 +261,10 @@ enum status topic_format_take_cells(struct topic_format *format, struct cell_typ
     return STATUS_OK;
 }
 
-/* Moves past `text` if the line begins with it. */
-static bool skip_text(struct bytes *line, const char *text)
-{
-    size_t size = strlen(text);
-    if (line->size < size || memcmp(line->data, text, size) != 0) {
-        return false;
-    }
-    *line = (struct bytes){(const char *)line->data + size, line->size - size};
-    return true;
-}
-
 bool topic_format_is_header(const struct topic_format *format, struct bytes line)
 {
-    const struct format_options *options =
-        format->source == NULL ? NULL : &format->source->value.options;
-    if (options == NULL || options->type != FORMAT_CSV || options->column_count < 2 ||
-        line.data == NULL) {
-        return false;
-    }
-    const char separator[] = {options->separator, 0};
-    for (size_t i = 0; i < options->column_count; i++) {
-        if (i > 0 && !skip_text(&line, separator)) {
-            return false;
-        }
-        bool quoted = skip_text(&line, "\"");
-        if (!skip_text(&line, options->columns[i]) || (quoted && !skip_text(&line, "\""))) {
-            return false;
-        }
-    }
-    return line.size == 0;
+    return format->source != NULL && format_is_header_row(config_compiled(format->source).value,
+                                                          (leat_bytes){line.data, line.size});
 }
 
 static bool is_text(struct bytes data)

@@ -32,8 +32,7 @@ enum status topic_format_encode(struct topic_format *format, struct record_input
  *  STATUS_BAD_RECORD: the record is unchanged. */
 enum status topic_format_read(struct topic_format *format, leat_record *record,
                               struct error *error);
-/** Whether the line holds just the names of the `columns` of a source's `csv`. A single name may
- *  as well be data, and is no header. */
+/** Whether the line is the header row of a source's `csv`. */
 bool topic_format_is_header(const struct topic_format *format, struct bytes line);
 /** Prepares for values that are made of the cells of a CSV file, and gives their types.
  *  It may wait for the registry. */

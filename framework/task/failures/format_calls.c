@@ -11,6 +11,9 @@ enum status task_decode(struct task *task, uint32_t node, struct codec *codec,
                         struct formats formats, struct writer_schemas schemas, leat_record *record,
                         struct error *error)
 {
+    if (format_is_header_row(formats.value, record->value)) {
+        return error_set(error, STATUS_NOT_FOUND, ERROR_NONE, "the record is a header row");
+    }
     if (!formats_call_plugin(formats)) {
         return codec_decode(codec, formats, schemas, record, error);
     }

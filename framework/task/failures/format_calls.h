@@ -15,7 +15,8 @@
 /** The call of the formats that this thread runs. Its task is NULL if there is none. */
 extern _Thread_local struct crash_site format_call;
 
-/** As codec_decode, for a record of the source `node`. No work item may be running. */
+/** As codec_decode, for a record of the source `node`. No work item may be running.
+ *  STATUS_NOT_FOUND: the record is a header row, which task_pass_record takes. */
 enum status task_decode(struct task *task, uint32_t node, struct codec *codec,
                         struct formats formats, struct writer_schemas schemas, leat_record *record,
                         struct error *error);
