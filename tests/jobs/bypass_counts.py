@@ -1,6 +1,9 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""What one worker writes to internal topics for each event. A busy machine makes transactions shorter, and these counts larger."""
+"""What one worker writes to internal topics for each event.
+
+A busy machine makes transactions shorter, and these counts larger.
+"""
 import base64
 import json
 import pathlib

@@ -212,8 +212,17 @@ class Failures(Case):
         self.start(records([60]))
         self.job.run()
         self.job.produce("in", records([1, 50]))
-        for words in (), ("--set", "on_error=skip"):
+        for words in harness.NO_BYPASS, ("--set", "on_error=skip"):
             self.assertIn("the records of one transaction have been merged", self.job.run(*words, code=1))
+
+    def test_merged_records_that_no_topic_has_yet_fail_one_by_one(self):
+        self.define(["capped(n) AS total"], {"emit": "commit"}, {"by": "g"})
+        self.start(records([60]))
+        self.job.run()
+        self.job.produce("in", records([1, 50]))
+        self.assertIn("the records of one transaction have been merged", self.job.run(code=1))
+        self.job.run("--set", "on_error=skip")
+        self.assertEqual(self.totals(), [60, 61])
 
     def test_a_crash_leaves_out_no_merged_records(self):
         self.define(["fragile(n) AS total"], {"emit": "commit"}, {"by": "g"})
