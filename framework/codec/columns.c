@@ -41,9 +41,9 @@ enum status columns_bind(struct format *format, struct error *error)
                                : error_prefix(error, "expected distinct names");
 }
 
-/* Whether a JSON number is more likely a code, as 0E0 and 12e4 are. A program that writes neither a
-   point nor a sign has one digit before a small e, and at most three after it. */
-static bool is_code(const char *number, size_t size)
+/* A program that writes neither a point nor a sign has one digit before a small e, and at most
+   three after it. */
+bool number_is_code(const char *number, size_t size)
 {
     const char *end = number + size;
     const char *letter = ascii_skip_digits(number, end);
@@ -70,7 +70,8 @@ bool print_cell(struct walk *walk, const struct type_field *column, leat_bytes t
     if (comma != NULL) {
         *comma = '.';
     }
-    if (leat_json_is_number((leat_bytes){copy, text.size}) && !is_code(text.data, text.size)) {
+    if (leat_json_is_number((leat_bytes){copy, text.size}) &&
+        !number_is_code(text.data, text.size)) {
         return true;
     }
     walk->out.size -= text.size;
