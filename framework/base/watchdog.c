@@ -123,7 +123,7 @@ const char *watchdog_check(int64_t elapsed_ms)
 
 /* The times are monotonic, and `lock` guards them. */
 static struct {
-    int64_t checked_ms;     /* 0 unless the thread waits */
+    int64_t checked_ms;     /* 0 unless the thread starts or waits */
     int64_t from_ms, to_ms; /* The process was suspended between these two checks. */
 } suspension;
 
@@ -162,7 +162,7 @@ static bool await_check(void)
     struct timespec until;
     ensure(clock_gettime(CLOCK_MONOTONIC, &until) == 0 && pthread_mutex_lock(&lock) == 0);
     until.tv_sec += CHECK_S;
-    suspension.checked_ms = clock_system_ms();
+    suspension.checked_ms = suspension.checked_ms != 0 ? suspension.checked_ms : clock_system_ms();
     while (!watchdog.ends && pthread_cond_timedwait(&watchdog.wake, &lock, &until) == 0) {
     }
     bool ends = watchdog.ends;
@@ -199,6 +199,9 @@ void watchdog_start(void)
         sigset_t all; /* The thread inherits the mask, and must take no signal from the others. */
         sigset_t before;
         watchdog.ends = false;
+        ensure(pthread_mutex_lock(&lock) == 0);
+        suspension.checked_ms = clock_system_ms();
+        ensure(pthread_mutex_unlock(&lock) == 0);
         ensure(sigfillset(&all) == 0 && pthread_sigmask(SIG_SETMASK, &all, &before) == 0);
         ensure(pthread_create(&watchdog.thread, NULL, run_checks, NULL) == 0);
         ensure(pthread_sigmask(SIG_SETMASK, &before, NULL) == 0);
