@@ -362,13 +362,13 @@ class ContinueFrom(Case):
     def lose_changelog(self):
         self.job.call("topics", "delete", *(name for name in self.internal_topics() if name.endswith("-changelog")))
 
-    def begin(self, last, **more):
+    def begin(self, last, *words, **more):
         """The copy has 1 in each partition, and the job has gone on to 11."""
         self.create(last, **more)
         for n in (1, 10):
             for partition in range(more.get("partitions", 1)):
                 self.send("sales", (f"k{partition}", n), partition=partition)
-            self.job.run()
+            self.job.run(*words)
             if n == 1:
                 self.job.call("state", "save", "copy")
 
@@ -376,7 +376,7 @@ class ContinueFrom(Case):
         return sorted(map(int, re.findall(r'"n":(\d+)', self.job.call("state", "scan", "last").stdout)))
 
     def test_a_state_whose_repartition_was_purged_is_refused(self):
-        self.begin(SUM | {"by": "key"})
+        self.begin(SUM | {"by": "key"}, *harness.NO_BYPASS)
         self.tool("delete", f"{self.name}-last_by-repartition", 0, self.offsets()[1])
         self.lose_changelog()
         self.restore_copy()
