@@ -91,6 +91,7 @@ struct event event_read(struct span json)
         take_field(&reader, &event);
     } while (take(&reader, ','));
     event.fields.size = (size_t)(reader.at - event.fields.data);
-    expect_event(take(&reader, '}') && take(&reader, '}') && event.extra.data != NULL);
+    expect_event(take(&reader, '}'));
+    expect_event(take(&reader, '}') && event.extra.data != NULL);
     return event;
 }
