@@ -55,7 +55,7 @@ void column_survey_note(struct column_survey *survey, struct bytes text, enum nu
         size_t digits = ascii_count_digits(at, at + text.size);
         bool like_code = digits > 0 && digits < text.size && at[digits + 1] >= '0';
         survey->has_exponent |= like_code;
-        survey->has_code |= like_code && number_is_code(at, text.size);
+        survey->has_code |= like_code && at[0] == '0' && number_is_code(at, text.size);
     }
 }
 

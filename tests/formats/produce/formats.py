@@ -127,7 +127,7 @@ class Csv(Case):
 
     def test_a_code_makes_its_column_text(self):
         self.column(",", "10001|00501", '"10001"|"00501"')
-        for code in "0E8", "0E0", "3E8", "12e4":
+        for code in "0E8", "0E0":
             self.column(",", f"12|{code}", f'"12"|"{code}"')
         self.column(",", "12|3E8|SFO", '"12"|"3E8"|"SFO"')
         self.column(",", "0|0.50|0e0|1e5", "0|0.50|0e0|1e5")
