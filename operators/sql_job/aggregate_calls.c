@@ -388,9 +388,8 @@ struct aggregate_call aggregate_call_compile(const struct selection *selection,
     }
     result.sql = tree_format(tree, "%s%s", name, rest);
     result.if_empty = call.function->result == AGGREGATE_GIVES_INTEGER ? "0" : "NULL";
-    result.is_exact = precision_of_call(
-        &call.scope, &call.plain, tree_format(tree, "%s_groups", selection->surroundings->prefix),
-        &result.type);
+    result.is_exact = precision_of_call(&call.scope, &call.plain,
+                                        selection_name_node(selection, "groups"), &result.type);
     result.needs_records =
         call.plain.distinct || node_calls(&call.plain, "median percentile list set top");
     return result;

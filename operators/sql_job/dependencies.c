@@ -45,8 +45,7 @@ static const struct entry *find_operator(const struct job *job, const char *name
 
 static const struct entry *find_step(const struct selection *selection, const char *suffix)
 {
-    return find_operator(selection->job, tree_format(selection->job->tree, "%s_%s",
-                                                     selection->surroundings->prefix, suffix));
+    return find_operator(selection->job, selection_name_node(selection, suffix));
 }
 
 static bool has_parameter(const struct entry *node, const char *name)

@@ -202,7 +202,9 @@ void limits_compile(struct selection *selection, const struct query *query)
     }
     parse_windows_name_bounds(job->tree, first);
     struct surroundings inner = {outer->prefix, .withs = outer->withs, .depth = outer->depth};
+    int node_count = job->generated.count;
     selection->relation = select_compile_query(job, &whole, &inner);
+    selection_note_inputs(selection, node_count);
     const struct columns columns = selection->relation.columns;
     int added = first->items.count - query->selects.items[0]->items.count;
     for (int i = 0; i < columns.count - added; i++) {

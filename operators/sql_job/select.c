@@ -22,12 +22,33 @@ void select_add_terms(struct tree *tree, struct node *condition, struct nodes *t
     }
 }
 
-struct entry *selection_add_node(struct selection *selection, const char *suffix, const char *use)
+void selection_note_inputs(struct selection *selection, int count)
 {
     struct job *job = selection->job;
-    return job_add_stateful(
-        job, tree_format(job->tree, "%s_%s", selection->surroundings->prefix, suffix), use,
-        selection->select->at);
+    for (int i = count; i < job->generated.count; i++) {
+        *list_add(job->tree, selection->input_nodes) = job->generated.items[i];
+    }
+}
+
+static const char *prefix_for(const struct selection *selection, const char *suffix)
+{
+    struct tree *tree = selection->job->tree;
+    const char *prefix = selection->surroundings->prefix;
+    while (names_have(selection->input_nodes, tree_format(tree, "%s_%s", prefix, suffix))) {
+        prefix = tree_format(tree, "%s_outer", prefix);
+    }
+    return prefix;
+}
+
+const char *selection_name_node(const struct selection *selection, const char *suffix)
+{
+    return tree_format(selection->job->tree, "%s_%s", prefix_for(selection, suffix), suffix);
+}
+
+struct entry *selection_add_node(struct selection *selection, const char *suffix, const char *use)
+{
+    return job_add_stateful(selection->job, selection_name_node(selection, suffix), use,
+                            selection->select->at);
 }
 
 const char *selection_name_helper(struct selection *selection, const char *suffix)
@@ -331,7 +352,7 @@ static void remove_duplicates(struct selection *selection)
         return;
     }
     if (relation->is_table) {
-        *relation = select_distinct_rows(job, *relation, selection->surroundings->prefix,
+        *relation = select_distinct_rows(job, *relation, prefix_for(selection, "distinct_groups"),
                                          selection->select->distinct_at);
         return;
     }
@@ -389,7 +410,9 @@ struct selection select_begin(struct job *job, const struct select *select,
 {
     struct selection selection = {job, select, surroundings};
     select_add_terms(job->tree, select->where, &selection.conditions);
+    int node_count = job->generated.count;
     from_compile(&selection);
+    selection_note_inputs(&selection, node_count);
     /* A name in such a term may be ambiguous among all inputs. */
     const struct scope scope = selection_scope(&selection);
     for (int i = 0; i < selection.applied.count; i++) {

@@ -53,6 +53,7 @@ struct selection {
     struct relation relation;         /* This is the result of the steps so far. */
     const struct window_call *window; /* GROUP BY computes this window, or else it is NULL. */
     struct columns ungrouped;         /* After GROUP BY, these are the columns of FROM. */
+    struct names input_nodes;         /* The queries that it reads have added these nodes. */
     bool is_grouped, groups_table;
 };
 
@@ -89,7 +90,12 @@ void selection_add_fields(struct selection *selection, struct relation *relation
 bool selection_has_applied(const struct selection *selection, const struct node *term);
 /** Adds the terms of a condition, which AND joins. Takes NULL. */
 void select_add_terms(struct tree *tree, struct node *condition, struct nodes *terms);
-/** Adds the node with state that is called PREFIX_`suffix`. */
+/** Notes the nodes of the inputs, which the job has added since it had `count` of them. */
+void selection_note_inputs(struct selection *selection, int count);
+/** Returns the name of a node with state: PREFIX_`suffix`, with `outer` before the suffix as often
+ *  as a subquery without an alias has taken the name. */
+const char *selection_name_node(const struct selection *selection, const char *suffix);
+/** Adds the node with state that has that name. */
 struct entry *selection_add_node(struct selection *selection, const char *suffix, const char *use);
 /** Returns a free name for a node without state. */
 const char *selection_name_helper(struct selection *selection, const char *suffix);
