@@ -148,7 +148,7 @@ Test(sql_kinds, a_value_of_the_record_keeps_its_kind_in_sqlite)
 Test(sql_kinds, a_mismatch_fails_the_record_or_the_job)
 {
     expect_bad("SELECT na::int AS r FROM record", SALE,
-               "in na::int, the text \"NA\" is not a number");
+               "in na::int, the text \"NA\" is not a number; write TRY_CAST to get NULL for it");
     expect_bad("SELECT na + INTERVAL '1' DAY AS r FROM record", SALE, "not an ISO 8601 time");
     expect_bad("SELECT year(ms // 1000) AS r FROM record", SALE, "to_timestamp(x) for seconds");
     expect_bad("SELECT code::decimal(3,1) AS r FROM record", SALE, "too many digits");

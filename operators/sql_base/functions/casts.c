@@ -24,6 +24,15 @@ static const char *convert(struct sql_call *call, char letter)
 
 /* ---- Numbers ---- */
 
+/* The advice for an argument names DOUBLE, but a cast has its type. */
+static const char *to_number(struct sql_call *call)
+{
+    bool is_parsed = sql_is(call->result, KINDS_TEXT | KINDS_JSON);
+    const char *problem = convert(call, 'n');
+    return problem != NULL && is_parsed ? "is not a number; write TRY_CAST to get NULL for it"
+                                        : problem;
+}
+
 /* Finds the digits of a number that a REAL does not hold. A computed double has none. */
 static bool find_long_decimal(const struct sql_call *call, leat_bytes written,
                               struct long_decimal *number)
@@ -40,7 +49,7 @@ static bool find_long_decimal(const struct sql_call *call, leat_bytes written,
 static const char *to_integer(struct sql_call *call, const struct sql_cast *cast)
 {
     struct sql_value *value = call->result;
-    const char *problem = convert(call, 'n');
+    const char *problem = to_number(call);
     if (problem != NULL || value->kind == KIND_INTEGER) {
         return problem;
     }
@@ -61,7 +70,7 @@ static const char *to_integer(struct sql_call *call, const struct sql_cast *cast
 
 static const char *to_real(struct sql_call *call, const struct sql_cast *cast)
 {
-    const char *problem = convert(call, 'n');
+    const char *problem = to_number(call);
     (void)cast;
     if (problem == NULL) {
         *call->result = sql_real(sql_double(call->result));
@@ -96,7 +105,7 @@ static const char *to_decimal(struct sql_call *call, const struct sql_cast *cast
 {
     struct sql_value *value = call->result;
     bool from_text = sql_is(value, KINDS_TEXT | KINDS_JSON), has_scale = cast->precision >= 0;
-    const char *problem = convert(call, 'n');
+    const char *problem = to_number(call);
     if (problem != NULL) {
         return problem;
     }
