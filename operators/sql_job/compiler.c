@@ -251,6 +251,7 @@ static void print_file(struct tree *tree, void *argument)
     declared_rows_write_objects(&compiler->job);
     dependencies_report(&compiler->job);
     declared_rows_write_times(&compiler->job);
+    declared_rows_write_places(&compiler->job);
     updates_apply_emit(&compiler->job);
     updates_mark_streams(&compiler->job);
     zones_end(&compiler->job);

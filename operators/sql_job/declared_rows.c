@@ -153,6 +153,55 @@ void declared_rows_write_times(struct job *job)
     }
 }
 
+/* ---- Numbers ---- */
+
+/* Lists the numbers in a value of this type that a cast would round. */
+static void add_places(struct job *job, struct entry *node, const char *path,
+                       const struct type *type)
+{
+    struct tree *tree = job->tree;
+    if (type->kind == TYPE_INTEGER ||
+        (type->kind == TYPE_DECIMAL && type->places < TYPE_ANY_PLACES)) {
+        add_item(job, node, "places", tree_format(tree, "%s=%d", path, type->places));
+    }
+    if (type->element != NULL) {
+        add_places(job, node, tree_format(tree, "%s.*", path), type->element);
+    }
+    for (int i = 0; i < type->fields.count; i++) {
+        const struct row_field *field = &type->fields.items[i];
+        add_places(job, node, tree_format(tree, "%s.%s", path, field->name), field->type);
+    }
+}
+
+static bool take_exact(struct job *job, struct entry *source)
+{
+    const struct entry *option = entry_find(source, "exact");
+    if (option == NULL) {
+        return false;
+    }
+    if (option->kind != ENTRY_LITERAL || !leat_sql_is_among(option->text, "true false")) {
+        refuse(job->tree, option->at, "exact is true or false, without quotes");
+    }
+    entry_remove(source, "exact");
+    return leat_sql_is_among(option->text, "true");
+}
+
+void declared_rows_write_places(struct job *job)
+{
+    for (int i = 0; i < job->definitions.count; i++) {
+        const struct definition *source = &job->definitions.items[i];
+        struct entry *node =
+            source->statement->kind == STATEMENT_SOURCE ? declared_rows_node(job, source) : NULL;
+        bool is_exact = take_exact(job, node);
+        for (int j = 0; is_exact && j < source->relation.columns.count; j++) {
+            const struct column *column = &source->relation.columns.items[j];
+            if (is_field(column) && column->lineage->is_read) {
+                add_places(job, node, column->name, column->type);
+            }
+        }
+    }
+}
+
 /* ---- Nodes ---- */
 
 /* A column of the key may come from the record's key, and has a check of its own. */

@@ -20,6 +20,9 @@ bool declared_rows_convert(const struct job *job, const struct job_statement *so
 struct entry *declared_rows_node(const struct job *job, const struct definition *definition);
 /** Lists the times that each source converts. All reads must have been marked. */
 void declared_rows_write_times(struct job *job);
+/** Replaces each source's option `exact` by the places of its numbers. All reads must have been
+ *  marked. */
+void declared_rows_write_places(struct job *job);
 /** Lists each ROW and MAP that a query reads. Call it after row_fields_trim. */
 void declared_rows_write_objects(struct job *job);
 

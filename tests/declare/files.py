@@ -89,6 +89,26 @@ class Files(harness.TestCase):
             self.assertTrue(comment in comments[name] if comment else comments[name] == "", f"{name}: {comments[name]}")
         self.assertEqual(self.select(statement, "a.csv")[0], {name: column[3] for name, column in CELLS.items()})
 
+    def test_a_later_number_with_more_places_fails_and_is_not_rounded(self):
+        statement = self.declare("a.jsonl", '{"n": 1, "price": 1.25, "items": [{"kg": 0.5}], "box": {"cm": 1}, "unread": 1}')
+
+        def run(row, declaration=statement, query="SELECT n, price, items[1].kg, box.cm FROM a;", code=0):
+            job = self.job.write_file("a.sql", declaration + query)
+            return self.job.execute("try", job, self.job.write_file("a.jsonl", row), code=code)
+
+        fitting = run('{"n": 300e-2, "price": "1.2500", "items": [{"kg": 1.25e1}, null], "unread": 0.5}')
+        self.assertIn('{"n":3,"price":1.25,"kg":12.5,"cm":null}', fitting.stdout)
+        for row, column in (('{"n": 2.5}', "n"), ('{"n": "-25E-1"}', "n"), ('{"price": 0.125}', "price"),
+                            ('{"items": [{"kg": 1}, {"kg": 0.25}]}', "items.*.kg"), ('{"box": {"cm": 1.5}}', "box.cm")):
+            with self.subTest(row):
+                self.assertIn(f"the column {column} would round ", run(row, code=1).stderr)
+        for query in "SELECT sum(n) AS s FROM a;", "SELECT price FROM a WHERE n > 2;", "SELECT * FROM a;":
+            self.assertIn("the column n would round 2.5", run('{"n": 2.5}', query=query, code=1).stderr)
+        self.assertIn('"price":0.125', run('{"price": 0.125}', statement.replace("(18, 2)", "(18, 3)")).stdout)
+        self.assertIn('"price":0.13', run('{"price": 0.125}', statement.replace("exact = true", "exact = false")).stdout)
+        self.assertIn("exact is true or false", run("{}", statement.replace("exact = true", "exact = 'yes'"), code=2).stderr)
+        self.assertNotIn("exact", self.declare("b.jsonl", '{"name": "a", "ratio": 1e-9}'))
+
     def test_decimal_commas_come_from_a_pipe(self):
         statement = self.job.execute("declare", "-", "--format", "csv", given="Ort;Preis\nUlm;12,5\nJena;3,25\n").stdout
         self.assertEqual(columns_of(statement)[0], {"Ort": "TEXT", "Preis": "DECIMAL(18, 2)"})

@@ -164,7 +164,8 @@ class Topics(harness.TestCase):
         row = {"id": 1, "total": "AeJA", "born": 19844, "placed": 1714557600000000}
         self.fill([{"key": {"id": 1}, "value": event("c", row)}])
         statement = self.declare()
-        self.assertIn("\n  PRIMARY KEY (id)\n) WITH (topic = 'shop.orders', format.unwrap = 'debezium');", statement)
+        self.assertIn("\n  PRIMARY KEY (id)\n) WITH (topic = 'shop.orders', format.unwrap = 'debezium', exact = true);",
+                      statement)
         types, comments = columns_of(statement)
         self.assertEqual(set(types.values()), {"BIGINT", "TEXT"})
         for name, doubt in {"total": "base64", "born": "'days'", "placed": "'us'"}.items():

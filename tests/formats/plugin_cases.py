@@ -148,7 +148,7 @@ class Commands(Case):
         statement = self.job.execute("declare", "in", "--job", "job.json").stdout
         self.assertRegex(statement, r"n +BIGINT")
         self.assertIn(f"WITH (format.use = '{marked()['use']}', format.params.mark = '#''#', format.params.inits = 50, "
-                      "format.params.password.env = 'password');", statement)
+                      "format.params.password.env = 'password', exact = true);", statement)
         self.job.environment["password"] = "sesame"
         self.job.execute("check", self.job.write_file("job.sql", f'{statement}CREATE SINK out FROM "in";'))
 

@@ -3,6 +3,8 @@
 #ifndef LEAT_CLI_DECLARE_KIND_H
 #define LEAT_CLI_DECLARE_KIND_H
 
+#include <stdbool.h>
+
 /** Of the three numbers, a later kind holds the values of an earlier one. */
 enum kind {
     KIND_UNKNOWN,
@@ -25,8 +27,9 @@ enum { DECIMAL_DIGITS_MOST = 38, ANY_PLACES = -1 };
 
 struct column_type {
     enum kind kind;
-    int digits, places; /* A DECIMAL has so many before and after its point. */
-    const char *format; /* It is NULL for ISO 8601. */
+    int digits, places;  /* A DECIMAL has so many before and after its point. */
+    const char *format;  /* It is NULL for ISO 8601. */
+    bool guesses_places; /* They are those of the samples, so a later number may have more. */
 };
 
 #endif

@@ -319,6 +319,7 @@ static void print_options(struct buffer *out, const struct source *source, bool 
     print_format(&list, source, true, with_plugins);
     print_format(&list, source, false, with_plugins);
     buffer_append_text(&list, source->unwraps ? ", format.unwrap = 'debezium'" : "");
+    buffer_append_text(&list, types_guess_places(source->row) ? ", exact = true" : "");
     if (list.size > 0) {
         buffer_format(out, " WITH (%s)", buffer_text(&list) + strlen(", "));
     }

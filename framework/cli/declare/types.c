@@ -58,11 +58,12 @@ static struct column_type type_of_numbers(struct shape *shape, const struct choi
     bool is_fixed = !numbers->has_exponent && numbers->places <= DECIMAL_PLACES_MOST;
     int size = numbers->digits + numbers->places;
     if (is_fixed && numbers->places == 0 && !numbers->exceeds_bigint) {
-        return plain(KIND_BIGINT);
+        return (struct column_type){KIND_BIGINT, .guesses_places = true};
     }
     if (is_fixed && size <= DECIMAL_DIGITS_MOST) {
         size = size <= DECIMAL_DIGITS_USUAL ? DECIMAL_DIGITS_USUAL : DECIMAL_DIGITS_MOST;
-        return (struct column_type){KIND_DECIMAL, size - numbers->places, numbers->places};
+        return (struct column_type){KIND_DECIMAL, size - numbers->places, numbers->places,
+                                    .guesses_places = true};
     }
     if (is_fixed || isinf(numbers->least) || isinf(numbers->most)) {
         remark(shape, "has numbers that are too large for any other type");
@@ -371,4 +372,14 @@ const char *types_format(const struct shape *column)
         format = types_format(column->fields[i]);
     }
     return format == NULL ? column->type.format : format;
+}
+
+bool types_guess_places(const struct shape *shape)
+{
+    bool guesses =
+        shape->type.guesses_places || (shape->item != NULL && types_guess_places(shape->item));
+    for (size_t i = 0; !guesses && i < shape->field_count; i++) {
+        guesses = types_guess_places(shape->fields[i]);
+    }
+    return guesses;
 }

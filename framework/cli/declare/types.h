@@ -15,5 +15,7 @@ void types_choose(struct shape *row, struct type_context context);
 const char *types_refuse_name(const struct shape *shape, size_t field);
 /** Returns the format of the times in a column, or NULL. It has only one. */
 const char *types_format(const struct shape *column);
+/** Whether the samples have given any number within the shape its places. */
+bool types_guess_places(const struct shape *shape);
 
 #endif

@@ -24,7 +24,7 @@ struct row_check {
     struct row_edits edits;
     struct leat_picks own_picks; /* They scan a value that the task's nodes do not share. */
     leat_record changed;
-    struct row_object *objects;
+    struct row_object *objects, *numbers;
     struct row_field
         *texts; /* These are the TEXT columns, if they are made of the cells of a line. */
     size_t text_count;
@@ -62,6 +62,11 @@ __attribute__((cold)) static struct row_check *create(const struct program *prog
     for (size_t i = 0; i < row->object_count; i++) {
         check->objects[i] = row_object_of(row, row->objects[i] == NULL ? "" : row->objects[i]);
     }
+    check->numbers = memory_allocate((row->places.count + 1) * sizeof *check->numbers);
+    for (size_t i = 0; i < row->places.count; i++) {
+        check->numbers[i] = row_object_of(row, row->places.items[i].name);
+        check->numbers[i].number = &row->places.items[i];
+    }
     if (node->kind == GRAPH_SOURCE) {
         check->source = &config->sources[node->config_index];
         check->times = check->row->times.count > 0 ? row_times_create(check->source) : NULL;
@@ -80,7 +85,7 @@ __attribute__((cold)) static struct row_check *create(const struct program *prog
     }
     check->reads_fields = check->key != NULL || check->times != NULL || check->texts != NULL ||
                           check->row->whole_ms || row->not_null.count > 0 ||
-                          (check->source == NULL && row->object_count > 0);
+                          row->places.count > 0 || (check->source == NULL && row->object_count > 0);
     return check;
 }
 
@@ -94,6 +99,7 @@ void row_checks_destroy(struct task *task)
             row_edits_finish(&check->edits);
             leat_picks_clear(&check->own_picks);
             free(check->objects);
+            free(check->numbers);
             free(check->texts);
             free(check);
         }
@@ -210,6 +216,24 @@ static bool check_not_null(struct task *task, struct row_check *check, struct le
     return true;
 }
 
+/* Returns false if the record has failed. */
+static bool check_places(struct task *task, struct row_check *check, struct leat_picks *picks,
+                         leat_bytes value)
+{
+    for (size_t i = 0; i < check->row->places.count; i++) {
+        const leat_json_field other = row_object_find_other(&check->numbers[i], picks, value);
+        if (other.kind != LEAT_JSON_ABSENT) {
+            (void)task_fail(task, check->node->owner, STATUS_BAD_RECORD, ERROR_OTHER,
+                            "the column %.100s would round %s; declare it as a DECIMAL with more "
+                            "places, or give the source exact = false to round it",
+                            check->numbers[i].number->name,
+                            leat_utf8_excerpt(other.text.data, other.text.size).text);
+            return false;
+        }
+    }
+    return true;
+}
+
 /* A value that is not JSON fails in the first node that reads a column, or here for NOT NULL. */
 static const leat_record *check_other_than_json(struct task *task, const struct row_check *check,
                                                 const leat_record *record)
@@ -233,6 +257,7 @@ static const leat_record *check_fields(struct task *task, struct row_check *chec
         return check_other_than_json(task, check, record);
     }
     if (!check_not_null(task, check, picks, value) || !check_objects(task, check, picks, value) ||
+        !check_places(task, check, picks, value) ||
         (check->watched.name.data != NULL && !check_whole_ms(task, check, picks, value))) {
         return NULL;
     }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "task/rows/row_objects.h"
 
+#include "record/ascii.h"
 #include "record/bytes.h"
 
 /* The name of a column may have dots too. */
@@ -26,12 +27,47 @@ static bool fits(const leat_json_field *field)
            (field->kind == LEAT_JSON_ARRAY && leat_bytes_are(field->text, "[]"));
 }
 
+/* A string may hold a number too. Any other text has no places, and fails where it is converted. */
+static int64_t count_places(leat_bytes text)
+{
+    const char *at = text.data, *end = at + text.size;
+    while (at < end && ascii_is_among(*at, " +-")) {
+        at++;
+    }
+    const char *first = at, *point = ascii_skip_digits(at, end);
+    at = point < end && *point == '.' ? ascii_skip_digits(point + 1, end) : point;
+    const char *last = at;
+    while (last > first && (last[-1] == '0' || last[-1] == '.')) {
+        last--;
+    }
+    int64_t exponent = 0;
+    bool is_negative = false;
+    if (end - at > 1 && ascii_is_among(*at, "eE")) {
+        is_negative = at[1] == '-';
+        for (at += 1 + ascii_is_among(at[1], "+-"); at < end && ascii_is_digit(*at); at++) {
+            exponent = exponent < INT32_MAX ? 10 * exponent + (*at - '0') : exponent;
+        }
+    }
+    if (last == first || (at < end && *at != ' ')) {
+        return 0;
+    }
+    return last - point - (last > point) + (is_negative ? exponent : -exponent);
+}
+
+static bool keeps_places(const leat_json_field *field, int32_t places)
+{
+    return (field->kind != LEAT_JSON_NUMBER && field->kind != LEAT_JSON_STRING) ||
+           count_places(field->text) <= places;
+}
+
 /* NOLINTNEXTLINE(misc-no-recursion): the scanner has limited the depth of the value. */
-static leat_json_field find_other(const leat_json_field *field, const char *steps)
+static leat_json_field find_other(const leat_json_field *field, const char *steps,
+                                  const struct config_column *number)
 {
     leat_json_field other = {0}, name, child;
     if (*steps == 0) {
-        return fits(field) ? other : *field;
+        return (number == NULL ? fits(field) : keeps_places(field, number->places)) ? other
+                                                                                    : *field;
     }
     const leat_bytes step = {steps + 1, strcspn(steps + 1, ".")};
     bool takes_all = leat_bytes_are(step, "*");
@@ -41,7 +77,7 @@ static leat_json_field find_other(const leat_json_field *field, const char *step
     for (size_t at = 0;
          other.kind == LEAT_JSON_ABSENT && leat_json_next(field->text, &at, &name, &child);) {
         if (takes_all || leat_json_same(name.text, name.escaped, step, false)) {
-            other = find_other(&child, steps + 1 + step.size);
+            other = find_other(&child, steps + 1 + step.size, number);
         }
     }
     return other;
@@ -50,5 +86,5 @@ static leat_json_field find_other(const leat_json_field *field, const char *step
 leat_json_field row_object_find_other(struct row_object *object, struct leat_picks *picks,
                                       leat_bytes value)
 {
-    return find_other(row_field_find(&object->column, picks, value), object->steps);
+    return find_other(row_field_find(&object->column, picks, value), object->steps, object->number);
 }

@@ -354,6 +354,10 @@ static const struct config_key row_keys[] = {
      COUNTED(struct config_row, objects, object_count),
      .summary = "the paths that must hold an object or null, as a `ROW` or `MAP` does; the step "
                 "`*` means all items"},
+    {.name = "places",
+     .type = KEY_STRINGS,
+     COUNTED(struct config_row, places.texts, places.count),
+     .summary = "`PATH=N` for each number that fails its record if it has more than N places"},
     {.name = "except",
      .type = KEY_STRINGS,
      COUNTED(struct config_row, except, except_count),

@@ -3,6 +3,7 @@
 #include "base/try.h"
 #include "topology/config/read.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 static const char *const kind_names[] = {
@@ -58,6 +59,26 @@ static enum status read_names(const struct config_reader *reader, const struct c
     return STATUS_OK;
 }
 
+static enum status read_places(const struct config_reader *reader, const struct config_node *list,
+                               struct config_columns *numbers, struct error *error)
+{
+    numbers->items = config_take(reader->arena, numbers->count * sizeof *numbers->items);
+    for (size_t i = 0; i < numbers->count; i++) {
+        const char *text = numbers->texts[i] == NULL ? "" : numbers->texts[i];
+        const char *sign = strrchr(text, '=');
+        size_t digits = sign == NULL ? 0 : strspn(sign + 1, "0123456789");
+        if (sign == text || digits == 0 || digits > 2 || sign[1 + digits] != 0) {
+            return config_node_error(reader, list, error,
+                                     "expected a path, = and 0 to 99 places, found \"%.100s\"",
+                                     text);
+        }
+        numbers->items[i] =
+            (struct config_column){config_copy(reader->arena, text, (size_t)(sign - text)),
+                                   COLUMN_NUMBER, .places = (int32_t)strtol(sign + 1, NULL, 10)};
+    }
+    return STATUS_OK;
+}
+
 static enum status read_row(const struct config_reader *reader, const struct config_node *node,
                             struct config_row *row, struct error *error)
 {
@@ -67,6 +88,7 @@ static enum status read_row(const struct config_reader *reader, const struct con
     TRY(read_kinds(reader, config_node_child(node, "columns"), COLUMN_OTHER, &row->columns, error));
     TRY(read_kinds(reader, config_node_child(node, "times"), COLUMN_DATE, &row->times, error));
     TRY(read_names(reader, config_node_child(node, "primary_key"), row, &row->key, error));
+    TRY(read_places(reader, config_node_child(node, "places"), &row->places, error));
     return read_names(reader, config_node_child(node, "not_null"), row, &row->not_null, error);
 }
 
