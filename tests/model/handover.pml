@@ -20,10 +20,83 @@
  * idle one out of its watermark, so no time in memory may be newer than that answer.
  *
  *   OWNTIME   each input takes the time of its own writer
+ *
+ * With COPIES, the changelog is lost, and the user continues from a copy of the state or from the
+ * offsets. The entry H must refuse each copy that lacks a handed record, and never the newest state.
+ *
+ *   NOENTRY    the offsets alone tell how far a state has come
+ *   DROPPED    only a transaction with handed records has the entry
+ *   ANYLOG     the sequences of different changelogs are compared
+ *   NOTRENEWED the entry still names the old changelog after the user has accepted a loss
  */
 #define RECORDS 4
 
-#ifndef INPUTS
+#if defined(COPIES)
+
+/* Each record is a bit of `records`. */
+typedef state { byte incarnation, sequence, offset, records }
+state newest, copy;
+byte topic[RECORDS], end;
+byte made, accepted; /* The user has accepted the loss of these records. */
+byte incarnations = 1, entry_incarnation, entry_sequence;
+
+#if defined(NOENTRY)
+#define LACKS(s) false
+#elif defined(ANYLOG)
+#define LACKS(s) (s.sequence < entry_sequence)
+#else
+#define LACKS(s) (entry_sequence > 0 && (s.incarnation != entry_incarnation || s.sequence < entry_sequence))
+#endif
+
+inline assign(to, from)
+{
+    to.incarnation = from.incarnation; to.sequence = from.sequence;
+    to.offset = from.offset; to.records = from.records
+}
+
+inline name_newest()
+{
+    entry_incarnation = newest.incarnation; entry_sequence = newest.sequence
+}
+
+/* The copy fills a new changelog. */
+inline refill()
+{
+    newest.records = copy.records; newest.sequence = 1;
+    newest.incarnation = incarnations; incarnations++;
+#ifndef NOTRENEWED
+    if
+    :: entry_sequence > 0 -> name_newest()
+    :: else
+    fi;
+#endif
+    assert(!LACKS(newest))
+}
+
+active proctype job()
+{
+end_job:
+    do
+    :: d_step { made < RECORDS -> topic[end] = 1 << made; end++; made++ }
+    :: d_step { newest.offset < end && newest.sequence < 2 * RECORDS ->
+#ifdef DROPPED
+                entry_sequence = 0;
+#endif
+                newest.records = newest.records | topic[newest.offset];
+                newest.offset++; newest.sequence++ }
+    :: d_step { made < RECORDS && newest.offset == end -> /* The record is handed over. */
+                newest.records = newest.records | 1 << made; made++;
+                newest.sequence++; name_newest() }
+    :: d_step { assign(copy, newest) }
+    :: d_step { incarnations < 3 && !LACKS(copy) -> /* --continue-from state */
+                newest.offset = copy.offset; refill() }
+    :: d_step { incarnations < 3 -> /* --continue-from offsets */
+                accepted = accepted | (1 << made) - 1 & ~copy.records; refill() }
+    :: d_step { newest.offset == end -> assert((newest.records | accepted) == (1 << made) - 1) }
+    od
+}
+
+#elif !defined(INPUTS)
 
 byte log[2 * RECORDS];
 byte stable, end, sent;   /* The records from `end` to `sent` are not committed. */

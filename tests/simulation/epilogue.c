@@ -408,6 +408,44 @@ static void go_on(struct epilogue_state *self, enum continue_from from, const in
     }
 }
 
+/* ---- An older state behind a repartition ---- */
+
+static bool note_last_output(void *lists, const struct broker_record *record)
+{
+    char key[JUDGE_TEXT_SIZE];
+    judge_copy(key, record->key);
+    snprintf(judge_list_of(lists, key)->state, CHAIN_TEXT_SIZE, "%.*s", (int)record->value.size,
+             (const char *)record->value.data);
+    return true;
+}
+
+/* Two instances run alone in turn, and then the changelog is lost. What the second has handed over
+   is in no topic, so the first must stop, or come to the whole state from its older stores. */
+static void continue_from_older_state(struct epilogue_state *self)
+{
+    struct scenario *scenario = self->scenario;
+    uint32_t last = (self->chosen + 1) % scenario->world->options.instance_count;
+    for (int turn = 0; turn < 2 && scenario->failure[0] == '\0'; turn++) {
+        process_more(self, turn == 0 ? self->chosen : last, CONTINUE_NOTHING);
+        sim_wait_us(scenario->world->sim, GONE_US);
+    }
+    struct judge *judge = &(struct judge){.scenario = scenario, .cluster = self->cluster};
+    struct judge_lists *states = judge_lists_make(judge);
+    judge_read(judge, "out", note_last_output, states);
+    make_changelog_anew(self);
+    struct process *process = &scenario->processes[self->chosen];
+    process->continue_from = CONTINUE_STATE;
+    bool chosen[WORLD_INSTANCE_LIMIT] = {false};
+    chosen[self->chosen] = true;
+    if (!scenario_probe(scenario, chosen, BLOCKED_MS)) {
+        (void)world_run(scenario->world, LIMIT_MS, scenario_settled);
+        judge_changelog(judge, self->changelog, states);
+    } else if (last == self->chosen || process->error.code != ERROR_MISMATCH) {
+        scenario_fail(scenario, "continuing from the state ends with %s", process->error.text);
+    }
+    judge_lists_free(states);
+}
+
 /* ---- A broker that loses a marker ---- */
 
 /* One partition is blocked for good, by an owner that lives: it must not be fenced again and again
@@ -474,7 +512,8 @@ void epilogue_run(struct scenario *scenario)
         .partition = -1};
     bool retention = scenario->epilogue == EPILOGUE_RETENTION;
     bool marker = scenario->epilogue == EPILOGUE_MARKER;
-    if ((regroup && !marker) || (copy && !retention && !marker)) {
+    bool older = regroup && scenario->epilogue == EPILOGUE_CHANGELOG;
+    if ((regroup && !marker && !older) || (copy && !retention && !marker)) {
         return;
     }
     /* Those who died leave the group first: a share that comes later is no longer what
@@ -485,8 +524,8 @@ void epilogue_run(struct scenario *scenario)
     while (!sim_cluster_settled(self.cluster)) {
         sim_wait_us(sim, GONE_US);
     }
-    if (marker) {
-        live_with_lost_marker(&self);
+    if (marker || older) {
+        (marker ? live_with_lost_marker : continue_from_older_state)(&self);
         return;
     }
     int64_t held[2][16] = {0};
