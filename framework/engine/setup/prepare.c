@@ -528,7 +528,7 @@ static enum status refuse_lost_offsets(const struct survey *survey, struct error
 }
 
 /* Finds which inputs have committed offsets, and whether they are Leat's. */
-static enum status read_offsets(const struct survey *survey, struct error *error)
+static enum status read_offsets(const struct survey *survey, bool stable, struct error *error)
 {
     struct prepared_topics *topics = survey->topics;
     ensure(!topics->begun);
@@ -546,8 +546,8 @@ static enum status read_offsets(const struct survey *survey, struct error *error
     }
     const char *application = survey->program->config->application;
     if (count > 0) { /* Otherwise only database sinks read. */
-        TRY(broker_committed_unstable(survey->broker, application, offsets, count, ANSWER_MS,
-                                      error));
+        TRY((stable ? broker_committed_stable : broker_committed_unstable)(
+            survey->broker, application, offsets, count, ANSWER_MS, error));
     }
     topics->foreign = (struct foreign_offset){0};
     for (size_t i = 0; i < count; i++) {
@@ -581,12 +581,13 @@ static enum status read_offsets(const struct survey *survey, struct error *error
 static enum status read_group(const struct survey *survey, struct error *error)
 {
     struct prepared_topics *topics = survey->topics;
-    TRY(read_offsets(survey, error));
+    TRY(read_offsets(survey, false, error));
     if (!topics->begun) {
         TRY(find_lost_offsets(survey, error));
     }
     if (topics->offsets_lost) {
-        TRY(read_offsets(survey, error)); /* Another instance may have just begun. */
+        /* Another instance may have just begun, and its commit can reach the topic first. */
+        TRY(read_offsets(survey, true, error));
         topics->offsets_lost = !topics->begun;
     }
     if (topics->offsets_lost) {
