@@ -223,7 +223,7 @@ class KafkaHome(Case):
         self.assertIn(f"topic shop/{self.topic} was recreated", self.log())
         self.assertIn(f"topic shop/{self.topic} was recreated", self.job.run(code=1))
         self.expect_copies(self.sent[:100])
-        self.job.call("reset", "--to", "beginning", "--execute")
+        self.job.call("reset", "--to", "beginning", "--execute", "--accept-loss")
         self.job.run()
         self.expect_copies(self.sent)
 
