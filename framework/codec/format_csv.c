@@ -110,6 +110,13 @@ static bool decode(struct codec *codec, const struct format *format, const struc
                    leat_bytes line)
 {
     struct walk *walk = &codec->walk;
+    if (format_is_reordered_header(format, line)) {
+        return walk_fail(walk,
+                         "it is a header with another order of the columns, so the next rows would "
+                         "be misread; %s in the order of %s",
+                         wording_either("list \"columns\"", "list format.columns"),
+                         leat_utf8_excerpt(line.data, line.size).text);
+    }
     struct reader *reader = open_reader(codec, format);
     const char *text = line.data;
     line.size -= line.size > 0 && text[line.size - 1] == '\n';

@@ -122,6 +122,23 @@ class HeaderRows(Case):
             self.assertEqual([row["code"] for row in harness.objects(text)], ["a", "code"])
             self.job.produce("in", [{"key": "k", "value": self.LINES[-1]}], "--raw")
 
+    def test_a_header_in_another_order_stops_the_job_until_the_columns_follow_it(self):
+        self.create()
+        lines = 'Note;"code";open;count\r\n', "x;a;y;1", "code;code;open;count", "notes;code;open;count"
+        self.job.produce("in", [{"key": "k", "value": line} for line in lines], "--raw")
+        self.assertIn('header with another order of the columns, so the next rows would be misread; list "columns"',
+                      self.job.run(code=1))
+        self.job.run("--set", 'sources.in.format.columns=["note", "code", "open", "count"]')
+        self.assertEqual([json.loads(row["value"])["code"] for row in self.job.consume("out", "--raw")], ["a", "code", "code"])
+
+    def test_produce_refuses_such_a_header_unless_it_orders_the_cells(self):
+        self.create()
+        text = "note;code;open;count\nx;a;y;1\n"
+        self.assertIn("line 1: it is a header with another order of the columns; give --format csv",
+                      self.job.call("produce", "in", given=text, code=1).stderr)
+        self.job.call("produce", "in", "--format", "csv", given=text)
+        self.assertEqual(self.cells("in"), [["a", "x", "y", 1]])
+
 
 class Numbers(Case):
     def test_a_code_with_an_e_stays_text(self):

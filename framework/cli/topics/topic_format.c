@@ -349,6 +349,13 @@ static struct bytes make_key(struct topic_format *format, struct bytes value)
 enum status topic_format_encode(struct topic_format *format, struct record_input *record,
                                 struct error *error)
 {
+    if (format->source != NULL &&
+        format_is_reordered_header(config_compiled(format->source).value,
+                                   (leat_bytes){record->value.data, record->value.size})) {
+        return error_set(error, STATUS_BAD_RECORD, ERROR_OTHER,
+                         "it is a header with another order of the columns; give --format csv, "
+                         "which orders the cells by it");
+    }
     if (record->key.data == NULL && record->value.size > 0 && format->declared.table != NULL) {
         record->key = make_key(format, record->value);
     }
