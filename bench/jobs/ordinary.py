@@ -31,6 +31,7 @@ class Job(NamedTuple):
 
 JOBS = {"hourly": Job("hourly.json", payments.hourly),
         "hourly-20kb": Job("hourly.json", payments.hourly, (LARGE,), ("id", "customer", "amount")),
+        "keyed": Job("keyed.json", payments.thirds),
         "sessions": Job("sessions.json", payments.sessions),
         "sliding": Job("sliding.json", payments.sliding),
         "table": Job("table.json", payments.table, ("payments", "invoices"))}
@@ -89,7 +90,7 @@ class Comparison:
         output, state = f"{name}_results", self.bench.work / f"{name}.state"
         self.broker.call("create", output, "--partitions", PARTITIONS)
         settings = [f"application={name}", f"state.directory={state}", f"sources.payments.topic={job.topics[0]}",
-                    f"sinks.results.topic={output}"]
+                    f"sinks.results.topic={output}", f"operator_directories={json.dumps([str(self.programs[system].with_name('bench'))])}"]
         if system == "fields":
             settings.append(f"sources.payments.fields={json.dumps(job.fields)}")
         argv = [self.programs[system], "run", FOLDER / job.file, "--broker", self.broker.place, "--until-end", "--close-windows"]

@@ -90,3 +90,8 @@ def sliding(payments: list[Payment]) -> Iterator[Row]:
 def table(payments: list[Payment]) -> Iterator[Row]:
     for payment in payments:
         yield {"key": str(payment.id), "amount": payment.cents / 100, "shop": invoice(payment.id)["shop"]}
+
+
+def thirds(payments: list[Payment]) -> Iterator[Row]:
+    for customer, group in by_customer(payments).items():
+        yield from ({"key": customer, **payment.fields()} for payment in group[2::3])
