@@ -4,7 +4,6 @@
 One key also has a clock timer that has not fired, and the job has a placement table.
 """
 import re
-import shutil
 import subprocess
 
 from harness import HANG_SECONDS, wait_until
@@ -50,9 +49,10 @@ def record(release):
         feed(job, PARTS[0])
         run_earlier_version(release, job, "probe_layouts")
         job.write(make_topology("probed"))
-        assert re.search(r"probed +converted", job.check("--online")), "the versions have the same layout"
+        verdicts = job.check("--online", code=2)  # The removal needs --accept-loss.
+        assert re.search(r"probed +converted", verdicts), "the versions have the same layout"
         feed(job, PARTS[1])
-        assert "wrote the placement table" in job.run(), "the job has no placement table"
+        assert "wrote the placement table" in job.run("--accept-loss"), "the job has no placement table"
         assert not has_fired(job), "the clock timer has fired before the stop"
         job.call("export", "exported")
         release.pack(job, "changed")
@@ -75,18 +75,13 @@ def run_until(job, condition):
 
 
 def check(release):
-    for way in "kept", "restored", "imported":
-        with release.job("changed") as job:
-            if way == "restored":
-                shutil.rmtree(job.folder / "changed.state")
-            elif way == "imported":
-                job.call("import", "exported", "--rewind", "--execute")
-            run_until(job, has_fired)
-            job.write(make_topology("probed", "count"))
-            feed(job, PARTS[2])
-            warnings = [line for line in job.run("--accept-loss").splitlines()
-                        if not re.search(" level=info |recovery .* nodes changed", line)]
-            assert len(warnings) == 1 and re.search(r'"count".* has missed the records', warnings[0]), f"{way}: {warnings}"
-            for name, results in recompute().items():
-                found = canonical(as_record(result)[:2] for result in job.consume(name))
-                assert found == canonical(results), f"{way}: {name} has {list(found.elements())}"
+    for way, job in release.continuations("changed"):
+        run_until(job, has_fired)
+        job.write(make_topology("probed", "count"))
+        feed(job, PARTS[2])
+        warnings = [line for line in job.run("--accept-loss").splitlines()
+                    if not re.search(" level=info |recovery .* nodes changed", line)]
+        assert len(warnings) == 1 and re.search(r'"count".* has missed the records', warnings[0]), f"{way}: {warnings}"
+        for name, results in recompute().items():
+            found = canonical(as_record(result)[:2] for result in job.consume(name))
+            assert found == canonical(results), f"{way}: {name} has {list(found.elements())}"

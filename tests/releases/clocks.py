@@ -5,7 +5,6 @@ Some keys still have the first format, so their first timer upgrades them.
 """
 import collections
 import json
-import shutil
 
 from changed import run_earlier_version, run_until
 from recomputed import KEYS, START
@@ -41,16 +40,11 @@ def record(release):
 def check(release):
     wanted = {key: [["clock", timer, 100 * count] for timer in FIRED]
               for key, count in collections.Counter(PARTS[0] + PARTS[1]).items()}
-    for way in "kept", "restored", "imported":
-        with release.job("clocks") as job:
-            if way == "restored":
-                shutil.rmtree(job.folder / "clocks.state")
-            elif way == "imported":
-                job.call("import", "exported", "--rewind", "--execute")
-            log = run_until(job, lambda job: len(job.consume("probed")) >= len(wanted) * len(FIRED))
-            assert not log, f"{way}: the upgrade warns:\n{log}"
-            found = collections.defaultdict(list)
-            for result in job.consume("probed"):
-                found[result["key"]].append(json.loads(result["value"]))
-            assert found == wanted, f"{way}: the timers gave {dict(found)}"
-            assert not job.call("state", "scan", "probed/keyed_items").stdout, f"{way}: a timer is left"
+    for way, job in release.continuations("clocks"):
+        log = run_until(job, lambda job: len(job.consume("probed")) >= len(wanted) * len(FIRED))
+        assert not log, f"{way}: the upgrade warns:\n{log}"
+        found = collections.defaultdict(list)
+        for result in job.consume("probed"):
+            found[result["key"]].append(json.loads(result["value"]))
+        assert found == wanted, f"{way}: the timers gave {dict(found)}"
+        assert not job.call("state", "scan", "probed/keyed_items").stdout, f"{way}: a timer is left"

@@ -5,8 +5,6 @@ A row that moves stands at two ranks for a moment, and the fixture stops at that
 row, the sink deletes it. Only the store `identities` tells that it must be written again. No input of a job in SQL stops
 there, so the job has just the node that the compiler puts before such a sink, and its input is the changes of the ranking.
 """
-import shutil
-
 from recomputed import START
 from release import create
 from stored import query
@@ -43,14 +41,9 @@ def record(release):
 
 def check(release):
     wanted = sorted({rank: (shop, total) for part in PARTS for rank, shop, total in part}.values())
-    for way in "kept", "restored", "imported":
-        with release.job("identities") as job:
-            if way == "restored":
-                shutil.rmtree(job.folder / "identities.state")
-            elif way == "imported":
-                job.call("import", "exported", "--rewind", "--execute")
-            feed(job, PARTS[1])
-            job.run()
-            found = query(job, "SELECT shop, total FROM best ORDER BY shop")
-            assert found == wanted, f"{way}: best has {found}"
-            assert count_identities(job) == len(wanted), f"{way}: the identity of a replaced row is left"
+    for way, job in release.continuations("identities"):
+        feed(job, PARTS[1])
+        job.run()
+        found = query(job, "SELECT shop, total FROM best ORDER BY shop")
+        assert found == wanted, f"{way}: best has {found}"
+        assert count_identities(job) == len(wanted), f"{way}: the identity of a replaced row is left"

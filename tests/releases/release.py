@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """A folder that scripts/record-release made, and jobs that run with its plugins and on its archives."""
+import shutil
 import subprocess
 
 import harness
@@ -20,6 +21,19 @@ class Release:
         if archive is not None:
             subprocess.run(["tar", "--no-same-owner", "-xzf", self.folder / f"{archive}.tar.gz", "-C", job.folder], check=True)
         return job
+
+    def continuations(self, archive, ways=("kept", "restored", "imported")):
+        """Gives each way with a job that has the archive's state, or that has lost it, or that has imported `exported`."""
+        for way in ways:
+            with self.job(archive) as job:
+                if (job.folder / "topology.sql").exists():
+                    job.file = "topology.sql"
+                if way == "restored":
+                    state, = job.folder.glob("*.state")
+                    shutil.rmtree(state)
+                elif way == "imported":
+                    job.call("import", "exported", "--rewind", "--execute")
+                yield way, job
 
     def pack(self, job, archive):
         subprocess.run(["tar", "--sort=name", "--owner=0", "--group=0", "--numeric-owner", "--mtime=@0",

@@ -18,7 +18,7 @@ import paired
 import precise
 import ranked
 import typed
-from harness import objects, text_of, wait_until
+from harness import NO_BYPASS, objects, text_of, wait_until
 from recomputed import (ADVANCE, END, GAP, GRACE, KEYS, NEAR, SIZE, START, Record, columns, distinct, newest, pairs, sessions,
                         so_far, tables, windows)
 from release import create
@@ -192,7 +192,7 @@ def run_and_kill(job, part, count):
         return "sales" not in waiting and waiting >= {f"{node}_by" for node in grouped.WAITING + ranked.WAITING}
 
     feed(job, {topic: records for topic, records in part.items() if topic != "sales"})
-    with job.start("run", "--log-level", "error", "--set", "state.flush_interval=1h",
+    with job.start("run", "--log-level", "error", "--set", "state.flush_interval=1h", *NO_BYPASS,
                    "--set", f"operators.shop_running.having={ENDLESS}") as run:
         try:
             wait_until(lambda: len(job.consume("sum")) == count, lambda: "the release does not reach the end of its input")

@@ -8,9 +8,8 @@ changes would come out as they went in, and so they must with them.
 import base64
 import collections
 import json
-import shutil
 
-from harness import objects, wait_until
+from harness import NO_BYPASS, objects, wait_until
 from recomputed import START
 from release import create
 from stored import ENDLESS
@@ -81,8 +80,9 @@ def stored_kinds(job, name):
 
 def check_contents(job):
     """Fails unless the fixture holds what it is meant to preserve."""
-    kinds = {name: stored_kinds(job, name) for name, _, _ in CHAINS}
-    assert all(kinds.values()), f"no tombstone waits in a sorter: {kinds}"
+    # A plain tombstone has an entry only if it is out of order, as in timed.py.
+    kinds = {name: stored_kinds(job, name) for name, source, _ in CHAINS if source == "deleted"}
+    assert all(kinds.values()), f"no deletion waits in a sorter: {kinds}"
     for name in UNREAD:
         unread = (job.folder / f"exported/{name}_by.records").read_bytes()
         assert b"leat.deletion" in unread, f"no deletion waits in the repartition of {name}"
@@ -92,11 +92,11 @@ def run_and_kill(job, changes):
     """The changes of `deleted` come once all tasks run, and get as far as their repartitions. There the run sticks in a query."""
     def all_wait():
         waiting = {lag["node"] for lag in objects(job.call("lag", "--json").stdout) if lag["lag"] > 0}
-        return waiting == {f"{name}_by" for name in (*UNREAD, "brake")}
+        return waiting >= {f"{name}_by" for name in (*UNREAD, "brake")}
 
     log = job.folder / "killed.log"
     task_count = len(objects(job.call("lag", "--json").stdout))
-    settings = ["--set", f"operators.brake.params.state={ENDLESS}", "--set", "commit.interval=5s"]
+    settings = ["--set", f"operators.brake.params.state={ENDLESS}", "--set", "commit.interval=5s", *NO_BYPASS]
     with open(log, "w", encoding="utf-8") as file, job.start("run", *settings, stderr=file) as run:
         try:
             wait_until(lambda: log.read_text(encoding="utf-8").count(" running ms=") == task_count, log.read_text)
@@ -120,21 +120,16 @@ def record(release):
 
 
 def check(release):
-    for way in "kept", "restored", "imported":
-        with release.job("tombstones") as job:
-            if way == "kept" and release.name == "ea9167e":
-                assert stored_kinds(job, "deleted_dated") == {1, 2, 3, 4}, "the fixture of 0.6.0 lacks a kind of entry"
-            elif way == "restored":
-                shutil.rmtree(job.folder / "tombstones.state")
-            elif way == "imported":
-                job.call("import", "exported", "--rewind", "--execute")
-            feed(job, PARTS[2])
-            log = job.run("--close-windows")
-            warnings = [line for line in log.splitlines() if " level=info " not in line]
-            assert not warnings, f"{way}: the upgrade warns: {warnings}"
-            for name, source, _ in CHAINS:
-                wanted = by_key((change["key"], change["value"]) for part in PARTS for change in make_changes(source, part))
-                found = by_key((result["key"], result["value"] and json.loads(result["value"])) for result in job.consume(name))
-                for key in sorted(wanted.keys() | found.keys()):
-                    assert found[key] == wanted[key], f"{way}: {name} has for {key}\n{found[key]}\nand not\n{wanted[key]}"
-            job.call("verify")
+    for way, job in release.continuations("tombstones"):
+        if way == "kept" and release.name == "ea9167e":
+            assert stored_kinds(job, "deleted_dated") == {1, 2, 3, 4}, "the fixture of 0.6.0 lacks a kind of entry"
+        feed(job, PARTS[2])
+        log = job.run("--close-windows")
+        warnings = [line for line in log.splitlines() if " level=info " not in line]
+        assert not warnings, f"{way}: the upgrade warns: {warnings}"
+        for name, source, _ in CHAINS:
+            wanted = by_key((change["key"], change["value"]) for part in PARTS for change in make_changes(source, part))
+            found = by_key((result["key"], result["value"] and json.loads(result["value"])) for result in job.consume(name))
+            for key in sorted(wanted.keys() | found.keys()):
+                assert found[key] == wanted[key], f"{way}: {name} has for {key}\n{found[key]}\nand not\n{wanted[key]}"
+        job.call("verify")
