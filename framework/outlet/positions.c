@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "base/try.h"
 #include "base/wording.h"
+#include "outlet/past_topics.h"
 #include "policy/continuation.h"
 #include "policy/start.h"
 
@@ -180,7 +181,7 @@ static enum status store_first(struct positions *positions, const leat_position 
     TRY(broker_log_range(sink->options.broker, none->topic, none->partition, &first, &end, error));
     TRY(start_in_range(&reader, first, end, &offset, error));
     TRY(store(positions, none, offset, error));
-    /* Nothing tells a new sink from one that has lost its position, so this is no warning. */
+    /* A new instance cannot tell a new sink from a lost position, so this is no warning. */
     if (!added && sink->source != NULL && first < end) {
         log_info("outlet",
                  "no position in topic %s partition %" PRId32
@@ -190,6 +191,15 @@ static enum status store_first(struct positions *positions, const leat_position 
                  offset == end ? "skips" : "also writes", end, sink->config->name);
     }
     return STATUS_OK;
+}
+
+static bool has_any_offset(const struct progress *group, int32_t count)
+{
+    bool found = false;
+    for (int32_t p = 0; p < count; p++) {
+        found |= group[p].offset != BROKER_NO_OFFSET;
+    }
+    return found;
 }
 
 /* Stores a first position for each partition of the topic. Partition 0 comes last, so its position
@@ -212,6 +222,9 @@ static enum status begin_topic(struct positions *positions, const struct progres
     if (sink_is_transactional(sink) && known) {
         continuation_note_use(sink->options.continuation);
     }
+    if (!seen->settled && !has_any_offset(group, count)) {
+        TRY(past_topics_check(sink, group->topic, count, error));
+    }
     /* Offsets that vanish under a run belong to a topic that was recreated, so no record is old.
        Partition 0 may also lack one because its writer died while it stored the first ones. */
     bool vanished =
@@ -232,6 +245,7 @@ static enum status begin_topic(struct positions *positions, const struct progres
             TRY(store(positions, &none, group[p].position, error));
         }
     }
+    past_topics_add(sink, group->topic); /* It may have been recreated during this run. */
     return STATUS_OK;
 }
 
@@ -398,6 +412,9 @@ enum status positions_resume(struct positions *positions, leat_position *positio
         TRY(pass_lost(positions, position, position->offset, *start, end, error));
     }
     struct seen *seen = seen_of(positions, position->topic);
+    if (!seen->settled) {
+        past_topics_add(positions->sink, position->topic);
+    }
     if (!seen->settled || position->partition < seen->lowest) {
         *seen = (struct seen){.settled = true, .lowest = position->partition};
     }

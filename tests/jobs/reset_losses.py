@@ -491,6 +491,59 @@ class LostOffsets(Case):
         self.assertEqual(warnings(self.job.run()), [])
 
 
+class LostOffsetsOfASink(Case):
+    def begin(self, last=None, **source):
+        """The sink has written 1. Then 2 arrives, and its offsets expire."""
+        sink = {"use": "files", "from": "last" if last else "sales", "params": {"folder": "lake", "compression": "none"}}
+        self.create(last, source, {"lake": sink}, partitions=2)
+        self.job.run()
+        self.send("sales", ("a", 1))
+        self.job.run()
+        self.send("sales", ("a", 2))
+        self.tool("forget", f"{self.name}/lake")
+
+    def written(self):
+        return sorted(row["n"] for file in self.job.folder.glob("lake/*.jsonl") for row in harness.objects(file.read_text()))
+
+    def test_it_stops_before_it_repeats_or_skips(self):
+        for last, start, said, written in ((None, "earliest", "written from the beginning", [1, 1, 2]),
+                                           (None, "latest", "skipped", [1]),
+                                           (SUM, "latest", "written from the beginning", [1, 1, 3])):
+            with self.subTest(last=last, start=start):
+                self.setUp()
+                self.begin(last, start=start)
+                self.assertRegex(self.job.run(code=1), f'sink "lake" has lost its offsets .* records are {said}.* --accept-loss')
+                self.assertEqual(self.written(), [1])
+                (warning,) = warnings(self.job.run("--accept-loss"))
+                self.assertIn(said, warning)
+                self.assertEqual(warnings(self.job.run()), [])
+                self.assertEqual(self.written(), written)
+
+    def test_a_reset_of_the_sink_chooses_the_place(self):
+        self.begin()
+        self.send("sales", ("a", 3), hours_ago=-2)
+        self.assertIn("topology reset FILE --sink lake --to TIME --execute", self.job.run(code=1))
+        later = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime((NOW_MS + HOUR_MS) / 1000))
+        self.job.call("reset", "--sink", "lake", "--to", later, "--execute")
+        self.job.run()
+        self.assertEqual(self.written(), [1, 3])
+
+    def test_on_offset_lost_goes_on_with_a_warning(self):
+        self.begin(on_offset_lost="earliest")
+        (warning,) = warnings(self.job.run())
+        self.assertIn("has lost its offsets", warning)
+
+    def test_a_recreated_topic_has_no_record_that_was_written(self):
+        self.begin()
+        self.job.call("topics", "delete", self.topic("sales"))
+        self.job.create_topics()
+        self.send("sales", ("a", 5))
+        self.assertEqual(warnings(self.job.run()), [])
+        self.assertEqual(self.written(), [1, 5])
+        self.tool("forget", f"{self.name}/lake")
+        self.assertIn("has lost its offsets", self.job.run(code=1))
+
+
 class DatabaseSinks(Case):
     def write_job(self, select, **params):
         sink = {"use": "sqlite", "from": "last", "params": {"file": "my.db", **(params or {"upsert": "totals"})}}

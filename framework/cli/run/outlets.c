@@ -35,6 +35,7 @@ void outlets_open(struct runtime_options *run, const struct program *program, st
             .go_on = from == CONTINUE_OFFSETS ? WRITER_FROM_OFFSETS
                      : from == CONTINUE_EMPTY ? WRITER_FROM_START
                                               : WRITER_STOP,
+            .lists_topics = true,
             .continuation = run->continuation,
             .check_row = graph->outlets[i].is_guarded ? table_guard_check_outlet : NULL,
             .rows = run->sink_rows,
