@@ -124,6 +124,15 @@ class Losses(Totals):
         self.assertRegex(self.job.run("--continue-from", "state", code=1), "is refused.*in memory")
         self.assertRegex(self.job.run("--continue-from", "offsets"), "in memory.*missing from the state")
 
+    def test_the_reset_that_the_refusal_advises_gives_the_right_totals(self):
+        self.go_back_to_a_copy()
+        self.assertIn("topology reset FILE --to beginning", self.job.run("--continue-from", "state", code=1))
+        self.job.call("reset", "--to", "beginning", "--execute")
+        self.job.call("topics", "delete", "out")
+        self.job.create_topics("out")
+        self.job.run()
+        self.assert_totals(200)
+
     def test_an_old_state_goes_on_if_the_topic_has_all_records_since(self):
         self.go_back_to_a_copy(*harness.NO_BYPASS)
         self.job.run("--continue-from", "state")
