@@ -6,6 +6,7 @@
  */
 #include "base/bytes.h"
 #include "base/hash.h"
+#include "base/try.h"
 #include "record/extensions/notes.h"
 #include "topology/by_hash.h"
 #include "topology/graph_build.h"
@@ -69,6 +70,26 @@ static uint32_t hash_repartition(const struct graph *graph, const uint32_t *hash
                         : hash_crc32c(by_hash(by, &reads_key), node->name, strlen(node->name)) +
                               hash_zone(graph, given->owner);
     return hash + (reads_key ? hash_inputs(graph, hashes, index) : 0);
+}
+
+bool graph_passes_keys(const struct graph *graph, uint32_t from, uint32_t to)
+{
+    /* It marks `from`, and each repartition whose keys are made of those. */
+    AUTO_FREE uint32_t *marks = memory_allocate(graph->node_count * sizeof *marks);
+    marks[from] = 1;
+    for (uint32_t i = 0; i < graph->node_count; i++) {
+        uint32_t index = graph->order[i];
+        const struct graph_node *node = &graph->nodes[index];
+        if (node->kind == GRAPH_REPARTITION) {
+            const struct value *by = by_of(&graph->config->repartitions[node->config_index]);
+            bool reads_key = by == NULL;
+            if (by != NULL) {
+                (void)by_hash(by, &reads_key);
+            }
+            marks[index] = reads_key && hash_inputs(graph, marks, index) > 0;
+        }
+    }
+    return hash_inputs(graph, marks, to) > 0;
 }
 
 void graph_find_groupings(struct graph *graph)

@@ -63,6 +63,30 @@ class KeepState(harness.TestCase):
         self.go_on(("a", 4), words=["--keep-state"])
         self.assertEqual(self.last()["a"]["total"], 5)
 
+    def test_another_key_format_is_refused_where_state_lies_under_those_keys(self):
+        def recoded(by, key_format):
+            topology = job(by=by, columns=COLUMNS[:1])
+            topology["sources"]["in"]["key_format"] = key_format
+            return topology
+
+        for by, way_on, expected in ((None, "reset", {"7": 3}), ("length(key)", "reset", {"1": 3}),
+                                     (None, "keep", {"7": 2}), ("shop", None, {"a": 3})):
+            with self.subTest(by=by, way_on=way_on), harness.Job() as self.job:
+                self.job.write(recoded(by, "raw"))
+                self.job.create_topics(partitions=1)
+                self.job.produce("in", [{"key": "\0\0\0\7", "value": {"shop": "a", "n": 1}}], "--raw")
+                self.job.run()
+                self.job.write(recoded(by, "int"))
+                self.job.produce("in", [{"key": "\0\0\0\7", "value": {"shop": "a", "n": 2}}], "--raw")
+                if way_on is not None:
+                    self.assertRegex(self.job.run(code=1), '"key_format" of source "in" has changed.* --keep-state.* reset')
+                    self.assertIn("key_format", self.job.call("check", "--online", code=1).stderr)
+                if way_on == "reset":
+                    self.job.call("reset", "--to", "beginning", "--execute")
+                self.assertNotIn("no effect", self.job.run(*["--keep-state"] * (way_on == "keep")))
+                self.job.run()
+                self.assertEqual({key: self.last()[key]["total"] for key in expected}, expected)
+
     def test_it_is_refused_beside_another_instance(self):
         self.begin(job(columns=COLUMNS))
         self.job.start("run", stderr=subprocess.DEVNULL)

@@ -13,6 +13,7 @@
 
 #include "base/log.h"
 #include "base/wording.h"
+#include "engine/change/key_formats.h"
 #include "engine/change/shape.h"
 #include "engine/environment.h"
 #include "engine/offset_metadata.h"
@@ -286,10 +287,23 @@ static enum status search_changelog(struct broker *broker, struct consumer *read
     return STATUS_OK;
 }
 
-/* Fails if the topic is a changelog with state of the node. */
+static enum status refuse_key_format(const struct graph_node *node, const struct graph_node *source,
+                                     const char *topic, struct error *error)
+{
+    return error_set(
+        error, STATUS_FATAL, ERROR_MISMATCH,
+        "%s has state in %s, but %s of source \"%s\" has changed, so records would not find it. "
+        "Nothing was "
+        "processed. Undo that, or if no stored key changes, run once with --keep-state. To "
+        "compute all again, empty the outputs and run topology reset FILE --to beginning --execute",
+        wording_node(node->name).text, topic, wording_key("key_format"), source->name);
+}
+
+/* Fails if the topic is a changelog with state of the node. `recoded` is NULL, unless the cause is
+   the key format of that source. */
 static enum status refuse_state(const struct graph *graph, const struct graph_node *node,
-                                struct broker *broker, struct consumer *reader, const char *topic,
-                                struct error *error)
+                                const struct graph_node *recoded, struct broker *broker,
+                                struct consumer *reader, const char *topic, struct error *error)
 {
     bool found = false;
     if (!is_changelog(topic, graph->config->application)) {
@@ -302,6 +316,9 @@ static enum status refuse_state(const struct graph *graph, const struct graph_no
     TRY(search_changelog(broker, reader, topic, node->name, &found, error));
     if (!found) {
         return STATUS_OK;
+    }
+    if (recoded != NULL) {
+        return refuse_key_format(node, recoded, topic, error);
     }
     AUTO(buffer_finish) struct buffer keys = {0};
     plan_append_former_keys(graph, (uint32_t)(node - graph->nodes), &keys);
@@ -342,7 +359,8 @@ static enum status refuse_state(const struct graph *graph, const struct graph_no
 
 /* Fails if any changelog of the application has state of the node. */
 static enum status check_node(const struct graph *graph, const struct graph_node *node,
-                              struct broker *broker, struct error *error)
+                              const struct graph_node *recoded, struct broker *broker,
+                              struct error *error)
 {
     const struct consumer_options plain = {.group = NULL};
     struct consumer *reader = NULL;
@@ -352,7 +370,7 @@ static enum status check_node(const struct graph *graph, const struct graph_node
     enum status status = consumer_open(broker, &plain, &reader, error);
     for (size_t i = 0; i < count; i++) {
         if (status == STATUS_OK) {
-            status = refuse_state(graph, node, broker, reader, topics[i], error);
+            status = refuse_state(graph, node, recoded, broker, reader, topics[i], error);
         }
         free(topics[i]);
     }
@@ -424,13 +442,15 @@ enum status groupings_check(const struct graph *graph, const struct broker_offse
             TRY(compare_with_last_file(graph, &graph->nodes[n], broker, &changed, error));
         }
         bool is_keepable = changed && may_keep(graph, n, offsets, count);
-        if (is_keepable && kept != NULL) {
+        const struct graph_node *recoded =
+            changed ? NULL : key_formats_find_changed(graph, n, offsets, count);
+        if ((is_keepable || recoded != NULL) && kept != NULL) {
             *kept = true;
             continue;
         }
         struct error *own = status == STATUS_OK ? error : &later;
-        if (changed && !is_reset(graph, &graph->nodes[n], offsets, count) &&
-            check_node(graph, &graph->nodes[n], broker, own) != STATUS_OK) {
+        if ((changed || recoded != NULL) && !is_reset(graph, &graph->nodes[n], offsets, count) &&
+            check_node(graph, &graph->nodes[n], recoded, broker, own) != STATUS_OK) {
             status = error->status;
             if (own->code != ERROR_MISMATCH) {
                 break;

@@ -54,6 +54,7 @@ enum status groupings_check(const struct graph *graph, const struct broker_offse
                             struct error *error);
 
 #define GROUPINGS_CHANGED                                                                          \
-    "\"by\" or \"table\" was added, removed or changed; undo that, or give the node a new name"
+    "\"by\" or \"table\" was added, removed or changed, or a source's \"key_format\" was; "        \
+    "undo that, or give the node a new name"
 
 #endif

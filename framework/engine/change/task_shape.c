@@ -16,6 +16,7 @@
 #include "base/wording.h"
 #include "engine/change/dependencies.h"
 #include "engine/change/growth.h"
+#include "engine/change/key_formats.h"
 #include "engine/change/keyed_build.h"
 #include "engine/change/later_import.h"
 #include "engine/change/meanings.h"
@@ -514,5 +515,6 @@ bool task_shape_write_details(struct assigned_task *assigned, char metadata[BROK
     }
     dependencies_write(own->dependencies, metadata);
     write_fed_nodes(task, metadata);
+    key_formats_write(task->program->graph, task->sub_index, metadata);
     return metadata[size] != 0;
 }
