@@ -570,7 +570,7 @@ class RunningInstances(Case):
         process.wait()
         self.restore("--rewind")
         self.job.run()
-        self.assert_results(1, 11, 11)
+        self.assert_results(1, 11, 1, 11)
 
 
 if __name__ == "__main__":
