@@ -6,7 +6,6 @@
  * docs/reference/clauses.md describes them.
  */
 #include "base/try.h"
-#include "key_form.h"
 #include "list_key.h"
 #include "record/extensions/fields.h"
 #include "record/extensions/notes.h"
@@ -17,6 +16,7 @@
 #include "record/json/json.h"
 #include "record/utf8.h"
 #include "sql_base/expressions.h"
+#include "sql_base/key_form.h"
 #include "sql_base/statement.h"
 
 #include <stdio.h>

@@ -12,6 +12,7 @@
 #define LEAT_JOIN_STREAMS_SUBKEYS_H
 
 #include "base/stored.h"
+#include "sql_base/key_form.h"
 
 enum { SUBKEYS_TAG_SIZE = 8, FORMAT_WITH_TAGS = 2 };
 
@@ -19,6 +20,7 @@ enum { SUBKEYS_TAG_SIZE = 8, FORMAT_WITH_TAGS = 2 };
 struct subkeys {
     struct expressions *expression;
     uint32_t layout;
+    char form[KEY_FORM_ITEM_SIZE];
 };
 
 struct subkey {

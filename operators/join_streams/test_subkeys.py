@@ -45,6 +45,15 @@ class Subkeys(harness.TestCase):
         run.kill()
         run.communicate()
 
+    def test_equal_numbers_match_in_any_spelling(self):
+        self.write("id")
+        self.job.create_topics(partitions=1)
+        for side, ids in ("left", ["2.0", "30", '"4.0"', '{"a":1,"b":5.0}']), ("right", ["2", "3e1", "4", '{"b":5,"a":1}']):
+            self.job.produce(side, ({"key": None, "timestamp_ms": START, "value": f'{{"shop":0,"n":{n},"id":{text}}}'}
+                                    for n, text in enumerate(ids)))
+        self.job.run()
+        self.assertCountEqual(self.pairs(), [(0, 0), (1, 1), (3, 3)])
+
     def test_each_change_finds_the_partners_and_leaves_nothing_behind(self):
         for kind in "inner", "left":
             with self.subTest(kind):

@@ -2,7 +2,7 @@
 # What the operators with SQL share.
 add_library(operators_sql STATIC
     checks.c collect.c database.c each_table.c escapes.c evaluate.c expressions.c gaps.c group.c json_text.c leat_eval.c
-    kept_fields.c list_index.c lost_kinds.c record_fields.c record_table.c rows.c spread.c statement.c
+    kept_fields.c key_form.c list_index.c lost_kinds.c record_fields.c record_table.c rows.c spread.c statement.c
     compile/carry.c compile/changed_meanings.c compile/nulls.c compile/origins.c
     compile/columns.c compile/constants.c compile/kinds.c compile/meanings.c compile/names.c compile/plan.c compile/prepare.c
     compile/print.c compile/reads.c compile/resolve.c compile/scopes.c compile/tombstones.c compile/pitfalls.c

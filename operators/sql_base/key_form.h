@@ -7,8 +7,8 @@
  * json_object and json_array one letter for each value, in brackets. The form of a key is those of
  * its items in a row.
  */
-#ifndef LEAT_CLAUSE_KEY_FORM_H
-#define LEAT_CLAUSE_KEY_FORM_H
+#ifndef LEAT_OPERATORS_KEY_FORM_H
+#define LEAT_OPERATORS_KEY_FORM_H
 
 #include "record/extensions/upgrade.h"
 
