@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""The first halves of a join, when both run in one task and their rows come from several nodes."""
+"""The first halves of a join: in one task with rows from several nodes, and through a change of the file."""
 import json
 import unittest
 
@@ -33,6 +33,39 @@ class Halves(harness.TestCase):
 
     def test_rows_with_disjoint_keys_need_no_sorter(self):
         self.assertNotIn("sorter", self.run_job(disjoint=True))
+
+
+class Changes(harness.TestCase):
+    def write(self, left="a", right="b", **clauses):
+        pairs = {"use": "join_many", "from": {"left": left, "right": right}, "by": {"left": "n", "right": "n"}}
+        self.job.write({"application": "pairs", "sources": {"a": {"topic": "a"}, "b": {"topic": "b"}},
+                        "operators": {"pairs": pairs | clauses}, "sinks": {"out": {"from": "pairs", "topic": "out"}}})
+
+    def put(self, topic, n):
+        self.job.produce(topic, [{"key": "k", "value": {"n": n}}])
+
+    def setUp(self):
+        super().setUp()
+        self.write()
+        self.job.create_topics(partitions=1)
+        self.put("a", 1)
+        self.put("b", 1)
+        self.job.run()
+
+    def test_the_halves_keep_their_rows_when_a_clause_comes_and_goes(self):
+        self.write(having="left.n > 0")
+        self.put("a", 2)
+        self.assertNotIn("unused", self.job.run())
+        self.write()
+        self.put("b", 2)
+        self.assertNotIn("unused", self.job.run())
+        values = [record["value"] and json.loads(record["value"]) for record in self.job.consume("out")]
+        self.assertEqual(values, [{"left": {"n": 1}, "right": {"n": 1}}, None, {"left": {"n": 2}, "right": {"n": 2}}])
+
+    def test_swapped_inputs_are_refused_with_a_new_clause_too(self):
+        for clauses in {}, {"having": "left.n > 0"}:
+            self.write("b", "a", **clauses)
+            self.assertIn("pairs", self.job.run(code=2))
 
 
 if __name__ == "__main__":

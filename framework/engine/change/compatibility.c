@@ -529,19 +529,16 @@ static enum status check_state(struct check *check, const struct committed_offse
 {
     const struct graph *graph = check->graph;
     const struct graph_sub_topology *sub = find_sub_topology(graph, committed->metadata.task_hash);
-    const struct graph_node *node =
-        sub == NULL ? NULL : shape_find_node(graph, sub, entry.name_hash);
+    const struct graph_node *node = sub == NULL ? NULL : shape_find_entry(graph, sub, entry);
     const char *old = NULL;
     if (node != NULL) {
-        check_signature(check, node, entry.signature, committed->offset->metadata,
-                        find_change(check->compatibility, entry.name_hash));
+        struct node_change *own = find_change(check->compatibility, node->name_hash);
+        check_signature(check, node, entry.signature, committed->offset->metadata, own);
         if (node->signature.plugin != NULL) {
-            check_build(node, committed->offset->metadata,
-                        find_change(check->compatibility, entry.name_hash));
+            check_build(node, committed->offset->metadata, own);
         }
         if (entry.has_state) {
-            check_premise(node, committed->offset->metadata,
-                          find_change(check->compatibility, entry.name_hash));
+            check_premise(node, committed->offset->metadata, own);
         }
         return STATUS_OK;
     }

@@ -70,6 +70,25 @@ const struct graph_node *shape_find_node(const struct graph *graph,
     return NULL;
 }
 
+/* The parts of a node take the hashes after its own, beginning with the part for `having` and
+   `select`. So the hash of a part with state moves by one when those clauses come or go. */
+const struct graph_node *shape_find_entry(const struct graph *graph,
+                                          const struct graph_sub_topology *sub,
+                                          struct node_entry entry)
+{
+    const struct graph_node *found = shape_find_node(graph, sub, entry.name_hash);
+    for (uint32_t i = 0; found == NULL && i < sub->node_count; i++) {
+        const struct graph_node *node = &graph->nodes[sub->nodes[i]];
+        bool is_beside =
+            node->name_hash + 1 == entry.name_hash || node->name_hash - 1 == entry.name_hash;
+        if (is_beside && shape_is_stateful(node) && node->owner != sub->nodes[i] &&
+            graph->nodes[node->owner].name_hash != entry.name_hash) {
+            found = node;
+        }
+    }
+    return found;
+}
+
 bool shape_add_entry(char metadata[BROKER_METADATA_SIZE], struct node_entry entry)
 {
     return metadata_add(metadata, METADATA_STATE, entry.name_hash,

@@ -55,6 +55,10 @@ struct node_entry {
     bool has_state; /* The node or one of its parts had state in the task at the commit. */
 };
 
+/** Returns the stateful node or part of a sub-topology that the entry describes, or NULL. */
+const struct graph_node *shape_find_entry(const struct graph *graph,
+                                          const struct graph_sub_topology *sub,
+                                          struct node_entry entry);
 /** Appends the entry. Returns false if it does not fit. */
 bool shape_add_entry(char metadata[BROKER_METADATA_SIZE], struct node_entry entry);
 /** Reads the next entry and moves `*metadata` past it. Returns false at the end. */

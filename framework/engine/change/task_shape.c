@@ -212,8 +212,7 @@ static enum status check_signatures(const struct assigned_task *assigned, struct
     const struct graph *graph = own->env->graph;
     for (size_t i = 0; i < own->entry_count; i++) {
         const struct node_entry *entry = &own->entries[i];
-        const struct graph_node *node =
-            shape_find_node(graph, assigned->task->sub, entry->name_hash);
+        const struct graph_node *node = shape_find_entry(graph, assigned->task->sub, *entry);
         if (node != NULL && entry->has_state && !can_read(own, node, entry->signature)) {
             return error_set(
                 error, STATUS_FATAL, ERROR_MISMATCH,
@@ -379,8 +378,7 @@ enum status task_shape_store_kept(struct assigned_task *assigned, struct error *
     const struct graph *graph = own->env->graph;
     for (size_t i = 0; i < own->entry_count; i++) {
         const struct node_entry *entry = &own->entries[i];
-        const struct graph_node *node =
-            shape_find_node(graph, assigned->task->sub, entry->name_hash);
+        const struct graph_node *node = shape_find_entry(graph, assigned->task->sub, *entry);
         if (node != NULL && is_kept(own, node, entry->signature)) {
             TRY(kept_signatures_add(assigned->task, graph->nodes[node->owner].name,
                                     entry->signature, error));
@@ -404,8 +402,7 @@ enum status task_shape_store_layouts(struct assigned_task *assigned, struct erro
 /* Returns whether the entry describes state that a removed node has left. */
 static bool is_unused(const struct task *task, struct node_entry entry)
 {
-    return entry.has_state &&
-           shape_find_node(task->program->graph, task->sub, entry.name_hash) == NULL;
+    return entry.has_state && shape_find_entry(task->program->graph, task->sub, entry) == NULL;
 }
 
 /* Appends the entries of the task's nodes, and of removed nodes that left state. */

@@ -18,7 +18,7 @@ static bool names_state(const struct graph *graph, const struct graph_sub_topolo
                         const char *text)
 {
     for (struct node_entry entry; shape_next_entry(&text, &entry);) {
-        if (shape_find_node(graph, sub, entry.name_hash) != NULL) {
+        if (shape_find_entry(graph, sub, entry) != NULL) {
             return true;
         }
     }
