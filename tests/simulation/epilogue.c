@@ -495,6 +495,18 @@ static int count_lost(const struct epilogue_state *self, int *copies)
     return lost;
 }
 
+static void wait_for_the_dead(struct sim *sim, struct sim_cluster *cluster)
+{
+    /* Those who died leave the group first: a share that comes later is no longer what
+       --continue-from was said for. */
+    sim_wait_us(sim, GONE_US);
+    /* An open transaction of the dead ends by its time-out: its abort marker moves the ends that
+       are noted. */
+    while (!sim_cluster_settled(cluster)) {
+        sim_wait_us(sim, GONE_US);
+    }
+}
+
 void epilogue_run(struct scenario *scenario)
 {
     bool regroup = scenario->topology == TOPOLOGY_REGROUP;
@@ -516,14 +528,7 @@ void epilogue_run(struct scenario *scenario)
     if ((regroup && !marker && !older) || (copy && !retention && !marker)) {
         return;
     }
-    /* Those who died leave the group first: a share that comes later is no longer what
-       --continue-from was said for. */
-    sim_wait_us(sim, GONE_US);
-    /* An open transaction of the dead ends by its time-out: its abort marker moves the ends that
-       are noted. */
-    while (!sim_cluster_settled(self.cluster)) {
-        sim_wait_us(sim, GONE_US);
-    }
+    wait_for_the_dead(sim, self.cluster);
     if (marker || older) {
         (marker ? live_with_lost_marker : continue_from_older_state)(&self);
         return;
