@@ -198,6 +198,10 @@ def tasks_that_stay_go_on_when_others_join_leave_and_die(test):
         return [len(tasks(instance)) for instance in living] == list(sizes)
 
     living = [application.start("a")]
+    # The first instance opens its tasks anew when it subscribes to the placement topic, which a second one brings.
+    living.append(application.start("first"))
+    wait_until(lambda: settled(3, 3), 30, "two instances run three tasks each")
+    living.pop().terminate()
     wait_until(lambda: settled(6), 30, "one instance runs six tasks")
     pauses = []
     for step, sizes in (("b joins", (3, 3)), ("c joins", (2, 2, 2)), ("b leaves", (3, 3)), ("c dies", (6,))):
@@ -445,14 +449,12 @@ def an_added_store_starts_empty_with_a_warning(test):
     expect(len(firsts) == 20, f"{len(firsts)} first sights of 20 keys")
 
 
-@fault("local", "kafka")
+@fault("kafka")
 def a_committed_offset_out_of_retention_stops(test):
+    """The embedded broker keeps what a job has not read."""
     counting = Counting(test, topics=False)
     application = counting.application
-    settings = ["retention.ms=1000"]
-    if test.on_kafka:
-        settings += ["segment.bytes=1048576", "file.delete.delay.ms=100"]
-    application.create_topic(counting.source, 1, *settings)
+    application.create_topic(counting.source, 1, "retention.ms=1000", "segment.bytes=1048576", "file.delete.delay.ms=100")
     application.create_topic(counting.sink, 2)
     counting.feed(10)
     application.drain()
@@ -749,17 +751,13 @@ def a_crashing_operator_loses_nothing(test):
     code = application.directory / "crash.c"
     code.write_text(f"""
 #include <leat/operator.h>
-#include <stdio.h>
 #include <stdlib.h>
-/* Aborts the process at the 300th record, unless the file "healed" is there. */
+/* Aborts each process at its 300th record. */
 static leat_status process(void *self, leat_context *context, const leat_record *record)
 {{
     static int seen;
     (void)self;
-    FILE *healed = fopen("{application.directory}/healed", "r");
-    if (healed != NULL) {{
-        fclose(healed);
-    }} else if (++seen == 300) {{
+    if (++seen == 300) {{
         abort();
     }}
     return leat_forward(context, 0, record);
@@ -775,12 +773,8 @@ const leat_operator *leat_operator_entry(void)
     subprocess.run(["gcc", "-std=c11", "-shared", "-fPIC", f"-I{include}", "-o",
                     str(application.directory / "crash.so"), str(code)], check=True)
     counting.feed(1000)
-    for _ in range(2):
-        instance = application.start("a", "--until-end", "--set", "commit.records=100")
-        code = instance.wait(60)
-        expect(code in (-signal.SIGABRT, 128 + signal.SIGABRT), f"exit code {code}:\n{instance.tail()}")
-    (application.directory / "healed").touch()
-    application.drain()
+    instance = application.start("a", "--until-end", "--set", "commit.records=100")
+    expect(instance.wait(60) == 0 and instance.text().count("crashed with SIGABRT") >= 3, instance.tail())
     counting.check()
 
 
