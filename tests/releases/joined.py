@@ -20,7 +20,8 @@ def make_topology():
         return {"use": "join_many", "from": {"left": "orders", "right": "offers"}, "by": {"left": "city", "right": "city"},
                 "params": {"type": kind, "on": "left.total >= right.least"}}
 
-    return {"application": "joined", "instance": "a", "operators": {"outer": join("outer"), "exists": join("exists")},
+    nodes = {"outer": join("outer") | {"having": "true"}, "exists": join("exists")}  # The stop replaces this clause.
+    return {"application": "joined", "instance": "a", "operators": nodes,
             "sources": {name: {"topic": name} for name in ("orders", "offers")},
             "sinks": {f"{name}_out": {"topic": name, "from": name} for name in ("outer", "exists")}}
 
