@@ -627,6 +627,12 @@ Test(mysql, the_right_to_insert_is_enough_and_a_missing_right_stops)
                  PARAMS("write", "INSERT INTO t VALUES (:value.k, :value.n)", "connection", other),
                  "a {\"k\":7.10,\"n\":1}\nb {\"k\":1e3,\"n\":2}", "written");
     cases_expect_answer(&db, "SELECT k FROM t ORDER BY n", "7.10 1e3");
+    (void)snprintf(text, sizeof text, "INSERT INTO `%s`.t (n) VALUES (:value.n)", name);
+    const char *inserts[] = {"INSERT INTO t VALUES (:value.n, :value.n)", text};
+    for (size_t i = 0; i < 2; i++) {
+        cases_expect(&db, PARAMS("write", inserts[i], "connection", other), "c {\"n\":2.5}",
+                     "failed at 0: its column is for integers");
+    }
     cases_expect(&db, PARAMS("write", "DELETE FROM t", "connection", other), "a 1",
                  "refused: denied");
     (void)snprintf(text, sizeof text, "DROP USER %s_i@'127.0.0.1'", name);

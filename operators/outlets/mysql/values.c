@@ -3,6 +3,7 @@
  * cast. */
 #include "values.h"
 
+#include "base/try.h"
 #include "record/base64.h"
 #include "record/utf8.h"
 
@@ -101,7 +102,7 @@ static const MYSQL_FIELD *find_column(const char *name, int position, const MYSQ
 {
     for (size_t i = 0; i < count; i++) {
         if (name != NULL ? strcasecmp(columns[i].name, name) == 0 : position == (int)i) {
-            return &columns[i];
+            return columns[i].type == MYSQL_TYPE_NULL ? NULL : &columns[i];
         }
     }
     return NULL;
@@ -134,15 +135,61 @@ static int count_shifted_places(const char *text, size_t parameter,
     return is_power ? (int)factor.size - 1 : 0;
 }
 
+/* The catalogue shows a table also to a user who may only insert. Only its columns for integers get
+   a type, since the server would round for them. */
+static leat_status describe_integers(struct session *session, leat_context *ctx,
+                                     const struct usage *usage, const MYSQL_FIELD **columns,
+                                     size_t *count)
+{
+    static const char question[] =
+        "SELECT LEFT(GROUP_CONCAT("
+        "IF(data_type IN ('tinyint', 'smallint', 'mediumint', 'int', 'bigint'), "
+        "CONCAT(IF(extra LIKE '%auto_increment%', 'a', 'i'), column_name), '-') "
+        "ORDER BY ordinal_position SEPARATOR 0x00), 4000) FROM information_schema.columns "
+        "WHERE table_schema = COALESCE(NULLIF(?, ''), DATABASE()) AND table_name = ? "
+        "AND extra NOT LIKE '%INVISIBLE%'";
+    enum { LIST_SIZE = 16384 };
+    char *names[] = {usage->schema_name == NULL ? "" : usage->schema_name, usage->table_name};
+    MYSQL_BIND place[2];
+    for (int i = 0; i < 2; i++) {
+        place[i] = (MYSQL_BIND){.buffer_type = MYSQL_TYPE_STRING,
+                                .buffer = names[i],
+                                .buffer_length = strlen(names[i])};
+    }
+    char *list = memset(leat_scratch(ctx, LIST_SIZE + 2), 0, LIST_SIZE + 2);
+    MYSQL_BIND answer = {
+        .buffer_type = MYSQL_TYPE_STRING, .buffer = list, .buffer_length = LIST_SIZE};
+    bool found = false;
+    TRY(session_prepare(session, ctx, SESSION_QUESTION, question, NULL));
+    (void)mysql_stmt_bind_param(session->statements[SESSION_QUESTION], place);
+    TRY(session_ask(session, ctx, SESSION_QUESTION, &answer, &found));
+    for (const char *item = list; *item != 0; item += strlen(item) + 1) {
+        ++*count;
+    }
+    MYSQL_FIELD *fields = leat_scratch(ctx, (*count + 1) * sizeof *fields);
+    for (size_t i = 0; i < *count; i++, list += strlen(list) + 1) {
+        fields[i] = (MYSQL_FIELD){.name = list + 1,
+                                  .type = *list == '-' ? MYSQL_TYPE_NULL : MYSQL_TYPE_LONGLONG,
+                                  .flags = *list == 'a' ? AUTO_INCREMENT_FLAG : 0};
+    }
+    *columns = fields;
+    return LEAT_OK;
+}
+
 leat_status values_describe(struct session *session, leat_context *ctx,
                             const struct statement *statement, struct place *places)
 {
     const struct usage *usage = &statement->usage;
     const MYSQL_FIELD *columns = NULL;
     size_t count = 0;
-    /* A user who may only insert cannot see the columns, which then stay unknown. */
-    if (usage->table != NULL &&
-        session_describe(session, ctx, usage->table, NULL, &columns, &count) == LEAT_ERR_RETRY) {
+    leat_status status = usage->table == NULL
+                             ? LEAT_OK
+                             : session_describe(session, ctx, usage->table, NULL, &columns, &count);
+    if (status != LEAT_OK && status != LEAT_ERR_RETRY && usage->table_name != NULL) {
+        status = describe_integers(session, ctx, usage, &columns, &count);
+    }
+    /* After any other error the columns stay unknown. */
+    if (status == LEAT_ERR_RETRY) {
         return LEAT_ERR_RETRY;
     }
     for (size_t i = 0; i < usage->count; i++) {

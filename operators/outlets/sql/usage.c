@@ -229,6 +229,7 @@ static void mark_statements(struct usage *usage, const struct syntax *s)
             struct sql_token name = at(s, last)->token;
             usage->table = strndup(begin, (size_t)(name.text + name.size - begin));
             usage->table_name = unquote(name);
+            usage->schema_name = last == first ? NULL : unquote(at(s, first)->token);
         }
     }
 }
@@ -631,5 +632,6 @@ void usage_finish(struct usage *usage)
     free(usage->parameters);
     free(usage->table);
     free(usage->table_name);
+    free(usage->schema_name);
     *usage = (struct usage){0};
 }

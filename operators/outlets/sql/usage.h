@@ -53,9 +53,10 @@ struct usage_parameter {
 
 struct usage {
     struct usage_parameter *parameters; /* as many as the query has */
-    char *table;      /* the one that is changed, as it is written; NULL: unknown, or several */
-    char *table_name; /* its last part, without quotes */
-    bool nested;      /* There is a SELECT, so a compared column may be another table's. */
+    char *table;       /* the one that is changed, as it is written; NULL: unknown, or several */
+    char *table_name;  /* its last part, without quotes */
+    char *schema_name; /* the part before that; NULL: it has none */
+    bool nested;       /* There is a SELECT, so a compared column may be another table's. */
     /* No expression can be computed once for several records: there is no SELECT or variable, and
      * each parameter is bare. In INSERT it is also stored; UPDATE and DELETE may compare or add it.
      */
