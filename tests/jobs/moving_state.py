@@ -236,6 +236,16 @@ class Moving(Case):
         self.job.run()
         self.assert_refused(1, "its own state would be lost")
 
+    @unittest.skipIf(KAFKA, "only the embedded broker has a folder")
+    def test_a_moved_folder_is_told_why_it_needs_rewind(self):
+        self.begin()
+        (self.job.folder / "data").rename(self.job.folder / "other")
+        self.assertRegex(self.restore(*ELSEWHERE, code=1), "embedded one at another path.* add --rewind")
+        self.restore(*ELSEWHERE, "--rewind")
+        self.send(10, *ELSEWHERE)
+        self.job.run(*ELSEWHERE)
+        self.assert_results(1, 11, words=ELSEWHERE)
+
     def test_a_copy_of_the_source_goes_on_at_the_exported_offsets(self):
         self.begin()
         self.job.create_topics(*ELSEWHERE, partitions=2)

@@ -179,9 +179,13 @@ static enum status check_own_state(const struct import *import, struct authors a
         return STATUS_OK;
     }
     return error_set(error, STATUS_FATAL, ERROR_MISMATCH,
-                     "%s has run on this broker, and the export is not of that job, so its own "
+                     "%s has run on this broker, and the export is %s, so its own "
                      "state would be lost; choose another %s, or " ADD_REWIND,
-                     graph->config->application, wording_key("application"));
+                     graph->config->application,
+                     import->same_application
+                         ? "from another broker, or from an embedded one at another path"
+                         : "not of that job",
+                     wording_key("application"));
 }
 
 /* An import that was interrupted, or that the job has not followed yet, has hidden how far the job
