@@ -5,6 +5,7 @@
  * one (node_count + its index).
  */
 #include "base/bytes.h"
+#include "base/try.h"
 #include "topology/graph_build.h"
 
 #include <stdlib.h>
@@ -364,17 +365,28 @@ bool graph_sets_partitions(const struct graph *graph, const struct graph_topic *
            graph_reaches(graph, other->node, owner, GRAPH_IN_TASK);
 }
 
-bool graph_feeds_state(const struct graph *graph, uint32_t sub_topology)
+/* A sub-topology may read what it writes, so each is visited once. */
+static bool feeds_state(const struct graph *graph, uint32_t sub_topology, bool *visited)
 {
-    ensure(sub_topology < graph->sub_topology_count);
+    if (visited[sub_topology]) {
+        return false;
+    }
+    visited[sub_topology] = true;
     for (uint32_t i = 0; i < graph->topic_count; i++) {
         const struct graph_topic *topic = &graph->topics[i];
         if (topic->role == TOPIC_REPARTITION &&
             graph->nodes[topic->node].sub_topology == sub_topology &&
             (graph->sub_topologies[topic->sub_topology].stateful ||
-             graph_feeds_state(graph, topic->sub_topology))) {
+             feeds_state(graph, topic->sub_topology, visited))) {
             return true;
         }
     }
     return false;
+}
+
+bool graph_feeds_state(const struct graph *graph, uint32_t sub_topology)
+{
+    ensure(sub_topology < graph->sub_topology_count);
+    AUTO_FREE bool *visited = memory_allocate(graph->sub_topology_count * sizeof *visited);
+    return feeds_state(graph, sub_topology, visited);
 }
