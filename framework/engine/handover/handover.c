@@ -322,19 +322,22 @@ static bool has_read_to_ends(const struct handover *handover)
 {
     for (size_t i = 0; i < handover->reader_count; i++) {
         const struct reader *reader = &handover->readers[i];
-        if (reader->input->next < reader->end || reader->input->buffered > 0) {
+        if (reader->input->next < reader->end || reader->input->buffered > 0 ||
+            reader->input->assigned->interrupted) {
             return false;
         }
     }
     return true;
 }
 
-/* Such a task must share the worker's time with the others, so its records wait in the topic. */
+/* Such a task must share the worker's time with the others, so its records wait in the topic. A
+   pause waits for interrupted timers, since the readers' own backlog makes many of them due. */
 static bool has_slow_reader(const struct handover *handover)
 {
+    bool is_paused = handover->pause.began_us != 0;
     for (size_t i = 0; i < handover->reader_count; i++) {
         const struct assigned_task *assigned = handover->readers[i].input->assigned;
-        if (assigned->pace.is_slow || assigned->interrupted) {
+        if (assigned->pace.is_slow || (assigned->interrupted && !is_paused)) {
             return true;
         }
     }
