@@ -459,10 +459,12 @@ static enum status step_with_table(struct placement *placement, struct placement
     TRY(status);
     AUTO(placement_table_finish) struct placement_table table = {0};
     enum placement_decoded decoded = placement_table_decode(&table, parts);
+    /* Older parts beside missing ones do not show that nothing was deleted. */
+    bool is_absent = decoded == PLACEMENT_ABSENT || names_generation(parts, BROKER_NO_OFFSET);
     if (table.generation != placement->share.generation) {
         if (placement->writer == NULL || names_generation(parts, placement->share.generation)) {
             *outcome = await_writer(placement);
-        } else if (decoded == PLACEMENT_ABSENT && may_have_lost_table(placement)) {
+        } else if (is_absent && may_have_lost_table(placement)) {
             *outcome =
                 rejoin_quietly(placement, "the first placement table needs a new generation");
         } else {
