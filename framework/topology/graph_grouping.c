@@ -72,6 +72,19 @@ static uint32_t hash_repartition(const struct graph *graph, const uint32_t *hash
     return hash + (reads_key ? hash_inputs(graph, hashes, index) : 0);
 }
 
+/* An operator that gets the keys may copy them into its values, of which `by` then makes keys. */
+static bool may_copy_keys(const struct graph *graph, const uint32_t *marks, uint32_t to)
+{
+    for (uint32_t n = 0; n < graph->node_count; n++) {
+        const struct graph_node *node = &graph->nodes[n];
+        if (node->kind == GRAPH_OPERATOR && node->owner == n &&
+            graph_reaches(graph, n, to, GRAPH_ANYWHERE) && hash_inputs(graph, marks, n) > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool graph_passes_keys(const struct graph *graph, uint32_t from, uint32_t to)
 {
     /* It marks `from`, and each repartition whose keys are made of those. */
@@ -89,7 +102,7 @@ bool graph_passes_keys(const struct graph *graph, uint32_t from, uint32_t to)
             marks[index] = reads_key && hash_inputs(graph, marks, index) > 0;
         }
     }
-    return hash_inputs(graph, marks, to) > 0;
+    return hash_inputs(graph, marks, to) > 0 || may_copy_keys(graph, marks, to);
 }
 
 void graph_find_groupings(struct graph *graph)

@@ -63,6 +63,19 @@ class KeepState(harness.TestCase):
         self.go_on(("a", 4), words=["--keep-state"])
         self.assertEqual(self.last()["a"]["total"], 5)
 
+    def test_another_key_format_is_refused_if_a_node_copies_the_key_into_the_value(self):
+        def write(key_format):
+            self.job.file = self.job.write_file("job.sql", f"""
+                CREATE SOURCE s (k TEXT METADATA FROM 'key', n INT) WITH (key_format = '{key_format}');
+                CREATE VIEW v AS SELECT k, sum(n) AS n FROM s GROUP BY k; CREATE SINK out FROM v;""")
+
+        write("raw")
+        self.job.create_topics(partitions=1)
+        self.job.produce("s", [{"key": "aaaa", "value": {"n": 1}}], "--raw")
+        self.job.run()
+        write("int")
+        self.assertIn('of source "s" has changed', self.job.run(code=1))
+
     def test_another_key_format_is_refused_where_state_lies_under_those_keys(self):
         def recoded(by, key_format):
             topology = job(by=by, columns=COLUMNS[:1])
