@@ -121,7 +121,7 @@ enum status past_topics_check(const struct sink *sink, const char *topic, int32_
                                      : "written from the beginning, so some may be written twice");
     if (continuation_accepts_loss(sink->options.continuation)) {
         continuation_note_loss(sink->options.continuation, loss);
-    } else if (source != NULL && source->on_offset_lost != CONFIG_LOST_STOP) {
+    } else if (source != NULL && config_source_may_start_again(source)) {
         log_warn("outlet", "%s", loss);
     } else {
         return error_set(error, STATUS_FATAL, ERROR_OFFSET_LOST,

@@ -533,6 +533,10 @@ class LostOffsetsOfASink(Case):
         (warning,) = warnings(self.job.run())
         self.assertIn("has lost its offsets", warning)
 
+    def test_on_offset_lost_earliest_does_not_let_start_skip_records(self):
+        self.begin(on_offset_lost="earliest", start="latest")
+        self.assertIn("skipped, also those that were never written", self.job.run(code=1))
+
     def test_a_recreated_topic_has_no_record_that_was_written(self):
         self.begin()
         self.job.call("topics", "delete", self.topic("sales"))

@@ -143,7 +143,7 @@ static enum status check_topic(const struct check *check, uint32_t index, struct
             : "read from the beginning, so the outputs may get earlier results again");
     if (continuation_accepts_loss(check->continuation)) {
         continuation_note_loss(check->continuation, loss);
-    } else if (source->on_offset_lost != CONFIG_LOST_STOP) {
+    } else if (config_source_may_start_again(source)) {
         log_warn("runtime", "%s", loss);
     } else {
         return error_set(error, STATUS_FATAL, ERROR_OFFSET_LOST,
