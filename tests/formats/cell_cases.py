@@ -126,7 +126,7 @@ class HeaderRows(Case):
         self.create()
         lines = 'Note;"code";open;count\r\n', "x;a;y;1", "code;code;open;count", "notes;code;open;count"
         self.job.produce("in", [{"key": "k", "value": line} for line in lines], "--raw")
-        self.assertIn('header with another order of the columns, so the next rows would be misread; list "columns"',
+        self.assertIn('header with another order of the columns, so the next rows would be misread, also if it is skipped; list',
                       self.job.run(code=1))
         self.job.run("--set", 'sources.in.format.columns=["note", "code", "open", "count"]')
         self.assertEqual([json.loads(row["value"])["code"] for row in self.job.consume("out", "--raw")], ["a", "code", "code"])

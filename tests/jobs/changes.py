@@ -101,7 +101,7 @@ CHANGES = [
     refused("the source is renamed", job(), job(source="sales"),
             'its state is named after "orders"; give source "sales" that name'),
     refused("a repartition is put in front", job(), job(regroup={"name": "keyed"}),
-            "its state is in shop-orders-changelog; undo the change, or give the node a new name"),
+            "its state is in shop-orders-changelog; undo the change, which may be upstream; or empty the outputs"),
     removal("source and node are renamed", job(), job(source="sales", name="sums"), {"sums": "new"}, 1),
     refused("by is changed", job(by="customer"), job(by="amount"), '"by" or "table" was added', 1, same_shape=True),
     refused("the source gets another topic", job(), job(topic="people"), 'which sub-topology "orders" no longer reads', 1),

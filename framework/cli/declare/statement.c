@@ -216,7 +216,7 @@ static void print_head(struct buffer *out, const struct source *source)
         may_round |= kind == KIND_BIGINT || kind == KIND_DECIMAL;
     }
     if (samples->may_have_more && !has_schema && may_round) {
-        buffer_append_text(&text, " Other records may have more places, which would be rounded; "
+        buffer_append_text(&text, " Other records may have more places, and would then fail; "
                                   "--last reads more.");
     }
     print_comment(out, &text);

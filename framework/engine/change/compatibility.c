@@ -408,8 +408,9 @@ static void check_move(const struct check *check, const struct committed_offset 
                       old, kind, sub->name);
     } else {
         raise_verdict(change, VERDICT_REFUSED,
-                      "its state is in %s-%s-changelog; undo the change, or give the node "
-                      "a new name and run once with --accept-loss",
+                      "its state is in %s-%s-changelog; undo the change, which may be upstream; "
+                      "or empty the outputs and run topology reset FILE --to beginning --execute; "
+                      "or give the node a new name and run once with --accept-loss",
                       graph->config->application, old);
     }
 }

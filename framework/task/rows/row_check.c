@@ -225,7 +225,8 @@ static bool check_places(struct task *task, struct row_check *check, struct leat
         if (other.kind != LEAT_JSON_ABSENT) {
             (void)task_fail(task, check->node->owner, STATUS_BAD_RECORD, ERROR_OTHER,
                             "the column %.100s would round %s; declare it as a DECIMAL with more "
-                            "places, or give the source exact = false to round it",
+                            "places and run once with --keep-state, or give the source exact = "
+                            "false to round it",
                             check->numbers[i].number->name,
                             leat_utf8_excerpt(other.text.data, other.text.size).text);
             return false;
