@@ -71,7 +71,7 @@ class Recreated(harness.TestCase):
         self.create(FILES, partitions=2)
         self.job.run()
         self.recreate()
-        self.job.run()
+        self.job.run("--accept-loss")  # Without the ids of topics, the sink cannot tell this from expired offsets.
         self.assertEqual(self.written(), [1, 2, 11, 12, 13])
 
 
