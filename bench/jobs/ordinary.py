@@ -89,8 +89,9 @@ class Comparison:
         name = self.bench.fresh(system).replace("-", "_")
         output, state = f"{name}_results", self.bench.work / f"{name}.state"
         self.broker.call("create", output, "--partitions", PARTITIONS)
+        plugins = str(self.programs[system].with_name("bench"))
         settings = [f"application={name}", f"state.directory={state}", f"sources.payments.topic={job.topics[0]}",
-                    f"sinks.results.topic={output}", f"operator_directories={json.dumps([str(self.programs[system].with_name('bench'))])}"]
+                    f"sinks.results.topic={output}", f"operator_directories={json.dumps([plugins])}"]
         if system == "fields":
             settings.append(f"sources.payments.fields={json.dumps(job.fields)}")
         argv = [self.programs[system], "run", FOLDER / job.file, "--broker", self.broker.place, "--until-end", "--close-windows"]

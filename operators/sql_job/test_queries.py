@@ -212,13 +212,15 @@ class Queries(harness.TestCase):
                 (f"SELECT max(m) AS most FROM (SELECT n, count(*) AS m FROM {counts} GROUP BY n)",
                  ["v_groups", "v_outer_groups", "v_outer_outer_groups"], (2,)),
                 (f"SELECT lag(k) OVER (ORDER BY t) AS k FROM {lags}", ["v_over", "v_outer_over"], (2,)),
-                ("SELECT DISTINCT k % 2 AS odd FROM (SELECT DISTINCT k FROM s WHERE k <> 2)", ["v_distinct", "v_outer_distinct"], (1,)),
+                ("SELECT DISTINCT k % 2 AS odd FROM (SELECT DISTINCT k FROM s WHERE k <> 2)",
+                 ["v_distinct", "v_outer_distinct"], (1,)),
                 (f"SELECT DISTINCT n FROM (SELECT DISTINCT k, n FROM {counts} WHERE k > 1)",
                  ["v_groups", "v_distinct_groups", "v_outer_distinct_groups"], (1,)),
                 (f"SELECT k FROM (SELECT * FROM {counts} ORDER BY k LIMIT 2) ORDER BY n LIMIT 1",
                  ["v_groups", "v_limit", "v_outer_limit"], (2,))):
             with self.subTest(query), harness.Job(file="job.sql") as self.job:
-                self.job.write_file("job.sql", f"""CREATE SOURCE s (k INT, t TIMESTAMP, WATERMARK FOR t AS t - INTERVAL '1' MINUTE);
+                self.job.write_file("job.sql", f"""
+                    CREATE SOURCE s (k INT, t TIMESTAMP, WATERMARK FOR t AS t - INTERVAL '1' MINUTE);
                     CREATE VIEW v AS {query}; CREATE SINK out FROM v;""")
                 compiled = json.loads(self.job.call("compile").stdout)["operators"]
                 self.assertEqual([name for name, node in compiled.items() if node["use"] != "sql"], nodes)
