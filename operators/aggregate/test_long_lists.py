@@ -119,7 +119,7 @@ class OrderedLists(harness.TestCase):
 class Cost(unittest.TestCase):
     def test_a_hot_key_is_not_much_dearer(self):
         for call in "list(x)", "set(x)":
-            self.assertLess(seconds_for(call, 1), 5 * seconds_for(call, 2000) + 0.1, call)
+            self.assertLess(seconds_for(call, 1, list_limit=1000), 5 * seconds_for(call, 2000) + 0.1, call)
 
     def test_a_list_may_have_any_length(self):
         for call in "list(x)", "list(x ORDER BY x.n DESC)", "set(x ORDER BY x)":

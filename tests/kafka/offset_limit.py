@@ -3,6 +3,7 @@
 """A Kafka with a low offset.metadata.max.bytes stops a run that needs more, and the message names that setting."""
 import contextlib
 import json
+import re
 import sqlite3
 import sys
 import unittest
@@ -34,7 +35,10 @@ class OffsetMetadata(harness.TestCase):
                 self.job.produce(name, [{"key": "k", "value": {}}])
                 log = self.job.run(code=1)
                 self.assertRegex(log, "(?m)^topology: .*raise offset.metadata.max.bytes")
-                self.assertNotIn("recovering", log)
+                # Only the job with an operator has details to leave out, and it tries that once.
+                self.assertEqual(re.findall("recovering[^,]*", log),
+                                 ["recovering: the job goes on without recording its queries and the builds of its plugins"]
+                                 if name == "count" else [])
 
     def test_a_job_in_sql_goes_on_without_recording_its_queries(self):
         kafka = Kafka(["offset.metadata.max.bytes=300"])

@@ -42,7 +42,8 @@ class Restricted(InternalTopics):
             self.verify()
         self.write(user="admin")
         found = sorted((record["key"], json.loads(record["value"])["n"]) for record in self.job.consume(self.topic("out")))
-        self.assertEqual(found, sorted([("new", 5)] * 3 + [(key, n) for key in KEYS for n in (1, 11, 11, 11)]))
+        # After each import, the job writes the exported rows again.
+        self.assertEqual(found, sorted([("new", 5)] * 3 + [(key, n) for key in KEYS for n in (1, 11) * 3]))
 
 
 class WithoutRights(Restricted, BusyJob):
