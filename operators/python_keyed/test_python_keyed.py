@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The state and the timer of python_keyed."""
 import collections
+import itertools
 import json
 import pathlib
 import random
@@ -133,17 +134,18 @@ class Kills(Case):
         self.write(QUIET, by="shop")
         expected = self.produce_sales(40_000)
         options = "--close-windows", "--set", "workers=2", "--set", "commit.records=500"
-        for kill in range(6):
+        # The first result needs about as many commits as six runs make, so shorter runs follow until it has come.
+        for kill in itertools.takewhile(lambda kill: kill < 6 or not self.results(), itertools.count()):
             run = self.job.start("run", "--until-end", *options, "--debug", "transaction", stderr=subprocess.PIPE, pipesize=4096,
                                  text=True)
             commits = (line for line in run.stderr if "committed units=" in line and "units=0" not in line)
-            for _ in range(12 + 3 * kill):
+            for _ in range(12 + 3 * kill if kill < 6 else 12):
                 next(commits)
             run.kill()
             self.assertEqual(run.wait(), -9)
             if kill == 3:
                 shutil.rmtree(self.job.folder / "state")
-        self.assertTrue(self.results(), "the kills came before the first result")
+        self.assertNotEqual(self.results(), expected, "the kills came after the last result")
         self.job.run(*options)
         self.assertEqual(self.results(), expected)
 
