@@ -117,10 +117,15 @@ class ChainTrial(Trial):
         ends = [START_MS + chain["pause"], None][-len(self.programs):]
         self.way = ways.backlog(way["partitions"]) | {"rounds": list(map(ways.plain_round, ends)),
                                                       "settings": {"commit.interval": "2ms"}}
-        self.program.program = self.programs[0]
+        self.program.program, self.is_upgrade = self.programs[0], False
 
     def before_round(self, _):
+        self.is_upgrade = self.program.program != self.programs[0]
         self.program.program = self.programs.pop(0)
+
+    def upgrade_options(self):
+        """The state of "note" would change its meaning for a boolean, but `v` is never one."""
+        return ["--keep-state"] * (self.is_upgrade and "a computed boolean" in self.program.check("--online", code=None))
 
     def results(self):
         """The results of each key, in their order."""

@@ -177,7 +177,7 @@ class Trial:
             self.log += self.program.run(*settings)
         for round_ in way["rounds"]:
             self.before_round(round_)
-            options = [*settings, "--set", f"workers={round_['workers']}"]
+            options = [*settings, "--set", f"workers={round_['workers']}", *self.upgrade_options()]
             if round_["live"]:
                 self.feed_live(way, after, round_, options)
             else:
@@ -197,6 +197,10 @@ class Trial:
 
     def before_round(self, round_):
         """This method is for versions.py."""
+
+    def upgrade_options(self):
+        """This method is for chains.py."""
+        return []
 
     def before_last_run(self, round_):
         """This and the next method are for splitting.py."""
