@@ -26,7 +26,7 @@ struct handed_job {
     int records[KEYS], good[KEYS]; /* A record that is not good fails in the sum. */
     int in_windows[KEYS], in_order[KEYS], totals[KEYS];
     int64_t ordered_ms[KEYS], mixed_ms;
-    int64_t last_offset, transaction_offset, total_offsets[KEYS];
+    uint64_t total_serials[KEYS]; /* of the transaction that has the last total */
     int in_topics;
 };
 
@@ -112,18 +112,15 @@ static int number_of(const struct broker_record *record)
     return (int)json_integer_value(json_object_get(value, "n"));
 }
 
-/* A control record lies between two transactions, so their offsets have a gap. */
 static bool check_total(void *self, const struct broker_record *record)
 {
     struct handed_job *job = self;
     int key = key_of(record);
-    if (record->offset != job->last_offset + 1) {
-        job->transaction_offset = record->offset;
-    }
-    if (job->totals[key] > 0 && job->total_offsets[key] >= job->transaction_offset) {
+    uint64_t serial = sim_transaction_at(job->base.world->cluster, "totals", 0, record->offset);
+    if (job->total_serials[key] == serial) {
         job_world_fail(&job->base, "a transaction has two totals of one key");
     }
-    job->last_offset = job->total_offsets[key] = record->offset;
+    job->total_serials[key] = serial;
     job->totals[key] = number_of(record);
     return true;
 }

@@ -119,6 +119,10 @@ void sim_forget_history(struct sim_cluster *cluster, const char *topic, int32_t 
 void sim_read_committed(struct sim_cluster *cluster, const char *topic, int32_t partition,
                         bool (*visit)(void *context, const struct broker_record *record),
                         void *context);
+/** Returns a number above 0 for the transaction of the record at this offset. Offsets do not tell
+ *  transactions apart, since the records of another producer may come before a marker. */
+uint64_t sim_transaction_at(struct sim_cluster *cluster, const char *topic, int32_t partition,
+                            int64_t offset);
 /** The committed offset, pending ones left aside; BROKER_NO_OFFSET if none. */
 int64_t sim_group_offset(struct sim_cluster *cluster, const char *group, const char *topic,
                          int32_t partition);

@@ -349,6 +349,13 @@ void sim_read_committed(struct sim_cluster *cluster, const char *topic, int32_t 
     read_log(log, 0, log->end, false, visit, context);
 }
 
+uint64_t sim_transaction_at(struct sim_cluster *cluster, const char *topic, int32_t partition,
+                            int64_t offset)
+{
+    struct sim_partition *log = must_find(cluster, topic, partition);
+    return log->records[sim_partition_index(log, offset)]->serial;
+}
+
 /* Whether a deletion has been there for long enough; the first compaction starts its time. */
 static bool is_old(struct sim_record *record, int64_t now_us, int64_t age_us)
 {
