@@ -432,6 +432,11 @@ static inline bool convert(struct input *input, size_t index, bool dated, struct
     const struct sink *sink = input->sink;
     *record = queue_view(&input->queue, index);
     if (sink->codec != NULL && !queue_decode(&input->queue, index, arena, record, why)) {
+        /* The rows behind such a header would be misread, so no policy may pass it. */
+        if (format_is_reordered_header(sink->formats.value,
+                                       queue_view(&input->queue, index).value)) {
+            why->status = STATUS_FATAL;
+        }
         return false;
     }
     if (dated) {

@@ -126,10 +126,22 @@ class HeaderRows(Case):
         self.create()
         lines = 'Note;"code";open;count\r\n', "x;a;y;1", "code;code;open;count", "notes;code;open;count"
         self.job.produce("in", [{"key": "k", "value": line} for line in lines], "--raw")
-        self.assertIn('header with another order of the columns, so the next rows would be misread, also if it is skipped; list',
+        self.assertIn('header with another order of the columns, so the next rows would be misread; list',
                       self.job.run(code=1))
         self.job.run("--set", 'sources.in.format.columns=["note", "code", "open", "count"]')
         self.assertEqual([json.loads(row["value"])["code"] for row in self.job.consume("out", "--raw")], ["a", "code", "code"])
+
+    def test_on_error_does_not_pass_such_a_header_and_the_rows_before_it_are_done(self):
+        self.create()
+        self.job.produce("in", [{"key": "k", "value": line} for line in ("b;x;y;1", "note;code;open;count", "x;a;y;1")], "--raw")
+        self.assertNotIn("on_error", self.job.run("--set", "on_error=skip", code=1).splitlines()[-1])
+        self.job.run("--set", 'sources.in.format.columns=["note", "code", "open", "count"]')
+        self.assertEqual([json.loads(row["value"])["code"] for row in self.job.consume("out", "--raw")], ["b", "a"])
+
+    def test_nor_does_it_in_a_sink_that_reads_the_source_by_itself(self):
+        self.create(sinks={"lines": {"use": "files", "from": "in", "params": {"folder": "lines"}}})
+        self.job.produce("in", [{"key": "k", "value": line} for line in ("note;code;open;count", "x;a;y;1")], "--raw")
+        self.assertIn("header with another order", self.job.run("--set", "on_error=skip", code=1))
 
     def test_produce_refuses_such_a_header_unless_it_orders_the_cells(self):
         self.create()
