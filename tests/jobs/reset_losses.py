@@ -484,6 +484,12 @@ class LostOffsets(Case):
                 self.assertIn(said, warning)
                 self.assertEqual(warnings(self.job.run()), [])
 
+    def test_on_offset_lost_earliest_does_not_let_start_skip_records(self):
+        self.create(None, {"start": "latest", "on_offset_lost": "earliest"})
+        self.job.run()
+        self.lose_offsets()
+        self.assertIn("skipped, also those that were never processed", self.job.run(code=1))
+
     def test_empty_outputs_get_nothing_twice(self):
         self.create(None)
         self.job.run()
