@@ -255,6 +255,7 @@ static void print_file(struct tree *tree, void *argument)
     updates_apply_emit(&compiler->job);
     updates_mark_streams(&compiler->job);
     zones_end(&compiler->job);
+    narrow_merge(&compiler->job);
     document_print(tree, &compiler->job.root, compiler->host);
 }
 

@@ -40,6 +40,13 @@ static void note_writer(struct job *job, struct entry *node, struct columns decl
     }
 }
 
+/* A node that gives each record of a stream its declared columns. */
+struct mergeable {
+    struct entry *node;
+    const char *results;
+    struct columns declared;
+};
+
 void narrow_to_declared(struct selection *selection, struct relation *relation)
 {
     struct job *job = selection->job;
@@ -55,7 +62,13 @@ void narrow_to_declared(struct selection *selection, struct relation *relation)
                    column->name);
     }
     if (relation->time_node == NULL) {
-        note_writer(job, add_node(selection, relation, &results), declared, relation->columns);
+        bool may_merge = !relation->is_table && relation->filter == NULL;
+        struct entry *node = add_node(selection, relation, &results);
+        note_writer(job, node, declared, relation->columns);
+        if (may_merge) {
+            *list_add(job->tree, job->mergeables) =
+                (struct mergeable){node, text_of_results(&results), columns_copy(job, declared)};
+        }
         return;
     }
     /* Only queries read this node, so it may drop the fields for all of them. */
@@ -69,6 +82,52 @@ void narrow_to_declared(struct selection *selection, struct relation *relation)
                          tree_format(job->tree, "SELECT %s FROM record", text_string(&results)));
     note_writer(job, relation->time_node, declared, (struct columns){0});
     relation->has_other_fields = false;
+}
+
+/* Counts the texts in and below `entry` that are the name, and keeps the last node with one. */
+static int count_mentions(struct entry *entry, const char *name, struct entry **reader)
+{
+    int count = entry->kind == ENTRY_TEXT && strcmp(entry->text, name) == 0;
+    for (int i = 0; i < entry->children.count; i++) {
+        const struct entry *child = entry->children.items[i];
+        if (child->kind == ENTRY_TEXT && child->key != NULL && strcmp(child->key, "from") == 0 &&
+            strcmp(child->text, name) == 0) {
+            *reader = entry;
+        }
+        count += count_mentions(entry->children.items[i], name, reader);
+    }
+    return count;
+}
+
+/* `where` and `by` come before `carry`, so they would miss the field that it makes of the time. */
+static bool reads_added_field(struct job *job, const struct entry *clause, struct columns declared)
+{
+    bool reads = false;
+    for (int i = 0; clause != NULL && i < declared.count; i++) {
+        const struct column *column = &declared.items[i];
+        const char *field = column_of_field(job, "value", column->name, column->type).path;
+        reads |= strcmp(column->path, field) != 0 &&
+                 (clause->kind != ENTRY_TEXT || strstr(clause->text, field) != NULL);
+    }
+    return reads;
+}
+
+void narrow_merge(struct job *job)
+{
+    for (int i = 0; i < job->mergeables.count; i++) {
+        const struct mergeable *mergeable = &job->mergeables.items[i];
+        struct entry *node = mergeable->node, *reader = NULL;
+        if (entry_find(node, "params")->children.count > 1 ||
+            count_mentions(&job->root, node->key, &reader) != 1 || reader == NULL ||
+            entry_find(reader, "by") == NULL || entry_find(reader, "carry") != NULL ||
+            reads_added_field(job, entry_find(reader, "by"), mergeable->declared) ||
+            reads_added_field(job, entry_find(reader, "where"), mergeable->declared)) {
+            continue;
+        }
+        entry_find(reader, "from")->text = entry_find(node, "from")->text;
+        (void)entry_set_text(job->tree, reader, "carry", mergeable->results);
+        entry_remove(entry_find(&job->root, "operators"), node->key);
+    }
 }
 
 struct narrower {

@@ -18,6 +18,9 @@ void narrow_to_declared(struct selection *selection, struct relation *relation);
 void narrow_to_read(struct selection *selection, struct relation *relation, const char *more);
 /** After row_fields_trim: gives those nodes their columns. */
 void narrow_finish(struct job *job);
+/** When the file is complete: turns a node of narrow_to_declared into the `carry` of its reader, if
+ *  that gives the same records. It saves a call and a scan for each record. */
+void narrow_merge(struct job *job);
 /** Makes a field of a column that reads the record's timestamp, if there is one. */
 void narrow_keep_timestamp(struct selection *selection, struct relation *relation);
 /** For a node that stores no rows, this leaves only the fields that its groups and aggregates read,

@@ -172,7 +172,8 @@ struct job {
     LIST(struct timed_node) timed_nodes;
     LIST(struct dependent) dependents;   /* These belong to dependencies.c. */
     LIST(struct row_writer) row_writers; /* These belong to row_fields.c. */
-    LIST(struct narrower) narrowers;     /* These belong to narrow.c. */
+    LIST(struct narrower) narrowers;     /* These belong to narrow.c, */
+    LIST(struct mergeable) mergeables;   /* and so do these. */
     LIST(struct carrier) carriers;       /* These belong to unnest.c. */
     const struct enclosing *enclosing;   /* It is NULL outside a subquery. */
     const struct leat_user_functions *functions;

@@ -26,6 +26,8 @@ VIEWS = {
     "different": (f"SELECT count(DISTINCT n) AS n {HOUR}", [2], True),
     "first": (RANKED.format("t"), [1], True),
     "last": (RANKED.format("t DESC"), [1, 2], True),
+    "of_time": (RANKED.format("n").replace("BY k", "BY t"), [1, 2], True),
+    "late_ones": (RANKED.format("n").replace("FROM s", f"FROM s WHERE epoch_ms(t) > {START_MS + 1}"), [2], True),
     "best": (RANKED.format("n"), [1], True),
     "lagged": ("SELECT epoch_ms(t) - epoch_ms(LAG(t) OVER (ORDER BY t)) AS n FROM s", [None, 1], True),
     "joined": ("SELECT o.n FROM s JOIN o ON s.k = o.k AND epoch_ms(t) = at", [1, 2], True),
@@ -65,6 +67,13 @@ class Carried(harness.TestCase):
             with self.subTest(name):
                 self.assertEqual(self.rows(f"out_{name}"), rows)
                 self.assertEqual(self.marks(name), {"UNUSED"} if keeps_declared else set())
+
+    def test_no_node_only_drops_fields_before_a_key_that_does_not_need_it(self):
+        self.job = self.enterContext(harness.Job(file="job.sql"))
+        for name in "groups", "first", "last", "best":
+            self.job.write_file("job.sql", f"{SOURCES} CREATE VIEW v AS {VIEWS[name][0]}; CREATE SINK out FROM v;")
+            nodes = json.loads(self.job.call("compile").stdout)["operators"]
+            self.assertEqual([node for node in nodes if node.startswith("v") and nodes[node]["use"] == "sql"], ["v"], name)
 
     def test_a_dead_letter_of_a_group_has_the_declared_columns(self):
         self.run_job("""CREATE SOURCE s (k TEXT, n INT, note TEXT); CREATE VIEW v AS SELECT sum(n) AS n FROM s;
