@@ -76,9 +76,11 @@ static int64_t last_record_time(const struct instance *instance)
     return larger(newest_input_time(instance), closed_upstream_time(instance) - 1);
 }
 
+/* The node's timers also fire while a node upstream in its task is still being closed. */
 bool task_input_ended_before(const struct instance *instance, int64_t time_ms)
 {
-    return instance->task->closing && knows_end(instance) && last_record_time(instance) < time_ms;
+    return instance->task->closing && knows_end(instance) && last_record_time(instance) < time_ms &&
+           task_is_closed_upstream(instance->task, instance->node);
 }
 
 bool task_tick_is_past_end(const struct instance *instance, const struct tick *tick)
