@@ -284,7 +284,7 @@ static inline void leat_key_expire(leat_context *ctx, int64_t time_ms)
  *  time or earlier fails, and so does a record without a timestamp that sets one. At the end of the
  *  input all timers fire, also those that they set.
  *
- *  A record that is behind leat_stream_time cannot move a timer to a time that has passed. */
+ *  A record that is behind leat_stream_time cannot move an older timer into the past. */
 static inline void leat_key_timer(leat_context *ctx, uint32_t id, int64_t time_ms)
 {
     LEAT_KEYED(ctx)->key_timer(ctx, id, time_ms);

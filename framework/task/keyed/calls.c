@@ -171,7 +171,20 @@ static void set_timer(struct keyed *keyed, uint32_t id, int64_t time_ms, int64_t
     if (keyed->in_record && time_ms <= keyed->record_ms) {
         buffer_append(&keyed->past_ids, &id, sizeof id);
     }
+    if (is_behind(keyed)) {
+        buffer_append(&keyed->own_ids, &id, sizeof id);
+    }
     key_timers_set(&keyed->key, &timer);
+}
+
+static bool is_own_timer(const struct keyed *keyed, uint32_t id)
+{
+    const uint32_t *ids = (const void *)keyed->own_ids.data;
+    bool is_own = false;
+    for (size_t i = 0; i < keyed->own_ids.size / sizeof *ids; i++) {
+        is_own |= ids[i] == id;
+    }
+    return is_own;
 }
 
 /* A timeout that a newer record has set must not fire because of an older one. */
@@ -179,7 +192,7 @@ static bool would_move_into_past(struct keyed *keyed, uint32_t id, int64_t time_
 {
     struct key_timer old;
     return time_ms <= leat_stream_time(&keyed->key.instance->context) && is_behind(keyed) &&
-           key_timers_find(&keyed->key, id, &old);
+           key_timers_find(&keyed->key, id, &old) && !is_own_timer(keyed, id);
 }
 
 /* `upgrade` cannot know that a timer has brought it, so it may name an earlier time. */

@@ -319,7 +319,7 @@ __attribute__((cold, noinline)) static leat_status upgrade_before_record(struct 
 static inline leat_status call_process(struct keyed *keyed, const leat_record *record)
 {
     keyed->now_ms = keyed->emit_ms = record->timestamp_ms;
-    keyed->past_ids.size = 0;
+    keyed->past_ids.size = keyed->own_ids.size = 0;
     expire_until(keyed, record->timestamp_ms);
     if (key_needs_upgrade(&keyed->key)) {
         leat_status returned = upgrade_before_record(keyed, record->timestamp_ms);
@@ -504,6 +504,7 @@ static void keyed_close(void *self)
     }
     key_state_finish(&keyed->key);
     buffer_finish(&keyed->past_ids);
+    buffer_finish(&keyed->own_ids);
     local_periods_free(keyed);
     free(keyed->fired);
     free(keyed->expired);

@@ -20,6 +20,7 @@ struct keyed {
     int64_t emit_ms;         /* leat_emit gives this timestamp. */
     int64_t record_ms;       /* This is the time of the record, if `in_record` is set. */
     struct buffer past_ids;  /* The record has set these timers for its own time or earlier. */
+    struct buffer own_ids;   /* A record that is behind event time has set these. */
     leat_status shown;       /* In `show`, this is the first status of a row other than LEAT_OK. */
 
     struct fired_timers *fired;   /* It is NULL without a timer callback. */
