@@ -2,6 +2,7 @@
 #include "narrow.h"
 
 #include "lineage.h"
+#include "record/sql_lexer.h"
 #include "row_fields.h"
 
 #include <string.h>
@@ -112,14 +113,24 @@ static bool reads_added_field(struct job *job, const struct entry *clause, struc
     return reads;
 }
 
+/* `keep`, or a key that the user has set on the node, would be lost with it. */
+static bool has_settings(const struct entry *node)
+{
+    bool has = entry_find(node, "params")->children.count > 1;
+    for (int i = 0; i < node->children.count; i++) {
+        has |= !leat_sql_is_among(node->children.items[i]->key, "use from params table");
+    }
+    return has;
+}
+
 void narrow_merge(struct job *job)
 {
     for (int i = 0; i < job->mergeables.count; i++) {
         const struct mergeable *mergeable = &job->mergeables.items[i];
         struct entry *node = mergeable->node, *reader = NULL;
-        if (entry_find(node, "params")->children.count > 1 ||
-            count_mentions(&job->root, node->key, &reader) != 1 || reader == NULL ||
-            entry_find(reader, "by") == NULL || entry_find(reader, "carry") != NULL ||
+        if (has_settings(node) || count_mentions(&job->root, node->key, &reader) != 1 ||
+            reader == NULL || entry_find(reader, "by") == NULL ||
+            entry_find(reader, "carry") != NULL ||
             reads_added_field(job, entry_find(reader, "by"), mergeable->declared) ||
             reads_added_field(job, entry_find(reader, "where"), mergeable->declared)) {
             continue;

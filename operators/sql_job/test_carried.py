@@ -75,6 +75,12 @@ class Carried(harness.TestCase):
             nodes = json.loads(self.job.call("compile").stdout)["operators"]
             self.assertEqual([node for node in nodes if node.startswith("v") and nodes[node]["use"] == "sql"], ["v"], name)
 
+    def test_such_a_node_stays_if_it_has_a_setting(self):
+        self.job = self.enterContext(harness.Job(file="job.sql"))
+        self.job.write_file("job.sql", f"""{SOURCES} CREATE VIEW v AS {VIEWS['best'][0]}; CREATE SINK out FROM v;
+            SET operators.v__columns.on_error = 'skip';""")
+        self.assertEqual(json.loads(self.job.call("compile").stdout)["operators"]["v__columns"]["on_error"], "skip")
+
     def test_a_dead_letter_of_a_group_has_the_declared_columns(self):
         self.run_job("""CREATE SOURCE s (k TEXT, n INT, note TEXT); CREATE VIEW v AS SELECT sum(n) AS n FROM s;
             CREATE SINK out FROM v; SET dead_letter = 'failed'; SET operators.v_groups.on_error = 'dead_letter';""",
