@@ -113,7 +113,7 @@ static bool decode(struct codec *codec, const struct format *format, const struc
     if (format_is_reordered_header(format, line)) {
         return walk_fail(walk,
                          "it is a header with another order of the columns, so the next rows would "
-                         "be misread; %s in the order of %s",
+                         "be misread; if all later rows have it, %s in the order of %s",
                          wording_either("list \"columns\"", "list format.columns"),
                          leat_utf8_excerpt(line.data, line.size).text);
     }

@@ -436,6 +436,9 @@ static inline bool convert(struct input *input, size_t index, bool dated, struct
         if (format_is_reordered_header(sink->formats.value,
                                        queue_view(&input->queue, index).value)) {
             why->status = STATUS_FATAL;
+            (void)error_prefix(why, "sink \"%s\": topic %s partition %" PRId32 " offset %" PRId64,
+                               sink->config->name, record->topic, record->partition,
+                               record->offset);
         }
         return false;
     }

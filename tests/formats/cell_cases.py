@@ -126,7 +126,7 @@ class HeaderRows(Case):
         self.create()
         lines = 'Note;"code";open;count\r\n', "x;a;y;1", "code;code;open;count", "notes;code;open;count"
         self.job.produce("in", [{"key": "k", "value": line} for line in lines], "--raw")
-        self.assertIn('header with another order of the columns, so the next rows would be misread; list',
+        self.assertIn('header with another order of the columns, so the next rows would be misread; if all later rows have it',
                       self.job.run(code=1))
         self.job.run("--set", 'sources.in.format.columns=["note", "code", "open", "count"]')
         self.assertEqual([json.loads(row["value"])["code"] for row in self.job.consume("out", "--raw")], ["a", "code", "code"])
@@ -141,7 +141,7 @@ class HeaderRows(Case):
     def test_nor_does_it_in_a_sink_that_reads_the_source_by_itself(self):
         self.create(sinks={"lines": {"use": "files", "from": "in", "params": {"folder": "lines"}}})
         self.job.produce("in", [{"key": "k", "value": line} for line in ("note;code;open;count", "x;a;y;1")], "--raw")
-        self.assertIn("header with another order", self.job.run("--set", "on_error=skip", code=1))
+        self.assertRegex(self.job.run("--set", "on_error=skip", code=1), 'sink "lines": topic in .* offset 0: .* another order')
 
     def test_produce_refuses_such_a_header_unless_it_orders_the_cells(self):
         self.create()
