@@ -20,10 +20,10 @@ def payments(count, first=0):
 
 
 class Totals(harness.TestCase):
-    def define(self, node=None, **settings):
+    def define(self, node=None, partitions=3, **settings):
         self.job.write({"application": "t", "sources": {"in": {"topic": "in"}}, "operators": {"n": node or TOTALS},
                         "sinks": {"out": {"topic": "out", "from": "n"}}, **settings})
-        self.job.create_topics(partitions=3)
+        self.job.create_topics(partitions=partitions)
 
     def written(self):
         """The end offsets of the repartition, which also count the records that are deleted."""
@@ -65,6 +65,14 @@ class Bypass(Totals):
         headers = {header["name"]: header["value"] for header in letter["headers"]}
         self.assertEqual((headers["leat.error.topic"], headers["leat.error.attempts"]), (MIDDLE, "1"))
         self.assertGreaterEqual(int(headers["leat.error.offset"]), 0)
+
+    def test_a_sorter_that_has_released_many_records_in_a_transaction_causes_no_spill(self):
+        """The transaction is due after more than 100,000 releases, which count as timers."""
+        self.define(TOTALS | {"order": "1ms"}, partitions=1,
+                    commit={"records": 309000, "interval": "25s", "size": "1GiB"}, broker={"transaction_timeout": "60s"})
+        self.job.produce("in", [record | {"timestamp_ms": 1714554000000 + n} for n, record in enumerate(payments(106000))])
+        self.assertRegex(self.job.run("--close-windows"), r"node=n in=106000\b")
+        self.assertEqual(self.written(), 0)
 
     def test_describe_shows_the_setting(self):
         self.define(internal_topics={"bypass": False})
