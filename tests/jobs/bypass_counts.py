@@ -22,6 +22,7 @@ import nexmark
 from jobs import payments
 
 EVENTS = 100000
+Q9_EVENTS = 250000  # With many more, the broker compacts the changelog during the run.
 PAYMENTS = 300000
 BROKER = ("--broker", "local:data")
 
@@ -53,8 +54,8 @@ class Counts(harness.TestCase):
         print(f"{self.id()}: {size / count:.0f} bytes of changelog an event")
         self.assertTrue(0 < size <= most * count, size / count)
 
-    def load_events(self):
-        events = self.job.folder / self.job.write_file("events.jsonl", nexmark.generate(EVENTS, 1000))
+    def load_events(self, count=EVENTS):
+        events = self.job.folder / self.job.write_file("events.jsonl", nexmark.generate(count, 1000))
         broker = f"local:{self.job.folder / 'data'}"
         return nexmark.Nexmark(self.job.program, broker, self.job.folder, events, 2, nexmark.SQL_FOLDER)
 
@@ -76,10 +77,11 @@ class Counts(harness.TestCase):
                 self.assert_bypassed()
 
     def test_q9(self):
-        runs = self.load_events()
+        """Each commit logs the bids of its last five seconds, so the short first transactions must not decide."""
+        runs = self.load_events(Q9_EVENTS)
         runs.create("q9")
         self.job.file = self.job.write_file("q9.sql", runs.file("q9").read_text())
-        self.assert_changelog("q9", EVENTS, 130)
+        self.assert_changelog("q9", Q9_EVENTS, 130)
 
     def test_the_job_of_the_readme(self):
         self.load_payments()
