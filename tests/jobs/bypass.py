@@ -3,13 +3,18 @@
 """One worker passes records on in memory. The simulator has the faults and the timing; this has what a user sees."""
 import collections
 import json
+import re
 import shutil
 import socket
 import subprocess
+import sys
 import unittest
 import urllib.request
 
 import harness
+
+sys.path.append(str(harness.ROOT / "tests" / "keyed"))
+import plugins
 
 MIDDLE = "t-n_by-repartition"
 TOTALS = {"use": "aggregate", "from": "in", "by": "who", "params": {"columns": ["sum(x) AS total"]}}
@@ -72,6 +77,14 @@ class Bypass(Totals):
                     commit={"records": 309000, "interval": "25s", "size": "1GiB"}, broker={"transaction_timeout": "60s"})
         self.job.produce("in", [record | {"timestamp_ms": 1714554000000 + n} for n, record in enumerate(payments(106000))])
         self.assertRegex(self.job.run("--close-windows"), r"node=n in=106000\b")
+        self.assertEqual(self.written(), 0)
+
+    def test_a_reader_that_asks_for_a_commit_gets_one(self):
+        plugins.build(self.job, plugins.keyed("if (++*(int64_t *)state % 5000 == 0) leat_request_commit(ctx)"))
+        self.define({"use": "./mine.so", "from": "in", "by": "'all'", "order": "arrival"}, partitions=1,
+                    commit={"interval": "25s"}, broker={"transaction_timeout": "60s"})
+        self.job.produce("in", payments(22000))
+        self.assertGreaterEqual(len(re.findall("committed units=[1-9]", self.job.run("--debug", "transaction"))), 5)
         self.assertEqual(self.written(), 0)
 
     def test_describe_shows_the_setting(self):
