@@ -301,6 +301,23 @@ class Order(Runs):
         self.assertEqual(self.pairs(), [(None, 99)])
 
 
+class LongerOrder(Runs):
+    def test_the_records_that_wait_upstream_stay_ahead_of_their_timers(self):
+        """`middle` has sorted a record later than the timestamps of the next two, so these miss their turn there."""
+        copy = {"state": "1", "select": "SELECT * FROM record"}
+        timed = copy | {"state": "timestamp", "until": "state + 1", "end": "SELECT 'expired' AS v FROM record"}
+        self.write({"first": {"use": "sql_keyed", "from": "in", "params": copy, "order": "30m"},
+                    "middle": {"use": "distinct", "from": "first", "params": {"field": "v"}, "order": "1m"},
+                    "last": {"use": "sql_keyed", "from": "middle", "params": timed, "order": "30m"}})
+        self.job.create_topics(partitions=1)
+        self.job.produce("in", [row("a", 18, 1), row("b", 33, 2), row("b", 33, 3), row("c", 51, 4)])
+        self.job.run()
+        self.job.produce("in", [row("c", 120, 5)])
+        self.job.run("--set", "operators.middle.order=30m", "--close-windows")
+        self.assertEqual([json.loads(record["value"])["v"] for record in self.job.consume("out") if record["key"] == "b"],
+                         [2, 3, "expired"])
+
+
 class TimerInThePast(Runs):
     """The node `step` sets a timer in the past. The sorter of `second` must keep the order of its results."""
 
