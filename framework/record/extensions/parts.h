@@ -73,7 +73,9 @@ enum {
      * operator. */
     LEAT_PARTS_NEEDS_KEY = 1 << 24,
     /* With LEAT_PARTS_ROWS, each input needs `by`, and part_join_INPUT keeps its rows. */
-    LEAT_PARTS_JOINS = 1 << 25
+    LEAT_PARTS_JOINS = 1 << 25,
+    /* It computes timestamps without LEAT_TIME_ASSIGNS, so its results keep their sort time. */
+    LEAT_PARTS_SETS_TIMESTAMPS = 1 << 26
 };
 
 struct leat_parts {
