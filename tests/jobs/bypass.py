@@ -86,6 +86,7 @@ class Bypass(Totals):
         self.job.produce("in", payments(22000))
         self.assertGreaterEqual(len(re.findall("committed units=[1-9]", self.job.run("--debug", "transaction"))), 5)
         self.assertEqual(self.written(), 0)
+        self.assertIn("n: mine, from in", self.job.call("describe").stdout)
 
     def test_describe_shows_the_setting(self):
         self.define(internal_topics={"bypass": False})

@@ -497,6 +497,16 @@ class LostOffsets(Case):
         self.assertEqual(warnings(self.job.run()), [])
 
 
+class DeletedRecords(Case):
+    def test_consume_says_that_its_first_offset_is_gone(self):
+        self.create(None)
+        self.send("sales", ("a", 1), ("b", 2))
+        self.tool("delete", self.topic("sales"), 0, 1)
+        for offset, warns in ("0", True), ("1", False):
+            done = self.job.call("consume", self.topic("sales"), "--from", offset, "--until-end")
+            self.assertEqual("the records before offset 1" in done.stderr, warns, done.stderr)
+
+
 class LostOffsetsOfASink(Case):
     def begin(self, last=None, **source):
         """The sink has written 1. Then 2 arrives, and its offsets expire."""

@@ -234,8 +234,8 @@ static json_t *describe_operator(const struct program *program, const struct gra
     const char *on_error = policies[given->on_error];
     json_t *from = json_array();
     json_t *stores = json_array();
-    buffer_format(text, "  operator     %s: %s %s, from ", node->name, plugin->descriptor.name,
-                  plugin->descriptor.version);
+    buffer_format(text, "  operator     %s: %s%s%s, from ", node->name, plugin->descriptor.name,
+                  plugin->descriptor.version[0] == 0 ? "" : " ", plugin->descriptor.version);
     for (size_t i = 0; i < given->input_count; i++) {
         describe_feeds(&given->inputs[i].from, from, text);
     }
@@ -469,8 +469,8 @@ static json_t *describe_outlet(const struct program *program, const struct graph
     const struct config_sink *sink = &program->config->sinks[index];
     const struct plugin *plugin = program_outlet(program, index);
     json_t *from = json_array();
-    buffer_format(text, "\nsink %s: %s %s, from ", sink->name, plugin->descriptor.name,
-                  plugin->descriptor.version);
+    buffer_format(text, "\nsink %s: %s%s%s, from ", sink->name, plugin->descriptor.name,
+                  plugin->descriptor.version[0] == 0 ? "" : " ", plugin->descriptor.version);
     describe_feeds(&sink->from, from, text);
     buffer_format(text, ", delivery %s, on_error %s\n", deliveries[sink->delivery],
                   policies[sink->on_error]);

@@ -156,6 +156,11 @@ static enum status start_of(const struct consume *consume, struct partition *par
     *offset = consume->from == FROM_END      ? end
               : consume->from == FROM_OFFSET ? consume->offset
                                              : start;
+    if (status == STATUS_OK && *offset < start) {
+        log_warn("consume",
+                 "partition %d has lost the records before offset %lld, so it is read from there",
+                 (int)partition->number, (long long)start);
+    }
     *offset = *offset < start ? start : *offset > end ? end : *offset;
     partition->target = end;
     return status;
