@@ -30,9 +30,9 @@ void crash_name_records(crash_naming *name, void *self)
 
 void crash_line_add(struct crash_line *line, const char *text)
 {
-    size_t size = strnlen(text, sizeof line->text - 1 - line->size);
-    memcpy(line->text + line->size, text, size);
-    line->size += size;
+    while (*text != 0 && line->size < sizeof line->text - 1) {
+        line->text[line->size++] = *text++;
+    }
 }
 
 void crash_line_add_number(struct crash_line *line, int64_t number)
