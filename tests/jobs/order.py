@@ -318,6 +318,16 @@ class LongerOrder(Runs):
                          [2, 3, "expired"])
 
 
+class BehindADuration(Runs):
+    def test_a_node_without_a_duration_of_its_own_warns_of_the_disorder_that_is_left(self):
+        self.write({"first": {"use": "sql_keyed", "from": "in", "params": {"state": "1", "select": "SELECT * FROM record"},
+                              "order": "1m"},
+                    "all": {"use": "sql_keyed", "from": "first", "by": "'all'", "params": BEFORE}})
+        self.job.create_topics(partitions=1)
+        self.job.produce("in", [row(f"k{n}", minutes, n) for n, minutes in enumerate((10, 20, 30, 15, 40))])
+        self.assertIn('node "all": records are out of order', self.job.run("--close-windows"))
+
+
 class TimerInThePast(Runs):
     """The node `step` sets a timer in the past. The sorter of `second` must keep the order of its results."""
 
