@@ -71,14 +71,6 @@ class Bypass(Totals):
         self.assertEqual((headers["leat.error.topic"], headers["leat.error.attempts"]), (MIDDLE, "1"))
         self.assertGreaterEqual(int(headers["leat.error.offset"]), 0)
 
-    def test_a_sorter_that_has_released_many_records_in_a_transaction_causes_no_spill(self):
-        """The transaction is due after more than 100,000 releases, which count as timers."""
-        self.define(TOTALS | {"order": "1ms"}, partitions=1,
-                    commit={"records": 309000, "interval": "25s", "size": "1GiB"}, broker={"transaction_timeout": "60s"})
-        self.job.produce("in", [record | {"timestamp_ms": 1714554000000 + n} for n, record in enumerate(payments(106000))])
-        self.assertRegex(self.job.run("--close-windows"), r"node=n in=106000\b")
-        self.assertEqual(self.written(), 0)
-
     def test_a_reader_that_asks_for_a_commit_gets_one(self):
         plugins.build(self.job, plugins.keyed("if (++*(int64_t *)state % 5000 == 0) leat_request_commit(ctx)"))
         self.define({"use": "./mine.so", "from": "in", "by": "'all'", "order": "arrival"}, partitions=1,

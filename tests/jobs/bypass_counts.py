@@ -76,6 +76,18 @@ class Counts(harness.TestCase):
                 self.job.run(*BROKER, "--set", f"state.directory={self.job.folder / 'state'}")
                 self.assert_bypassed()
 
+    def test_a_sorter_that_has_released_many_records_in_a_transaction_causes_no_spill(self):
+        """The transaction is due after more than 100,000 releases, which count as timers."""
+        node = {"use": "aggregate", "from": "in", "by": "who", "order": "1ms", "params": {"columns": ["sum(x) AS total"]}}
+        self.job.write({"application": "t", "sources": {"in": {"topic": "in"}}, "operators": {"n": node},
+                        "sinks": {"out": {"topic": "out", "from": "n"}}, "broker": {"transaction_timeout": "60s"},
+                        "commit": {"records": 309000, "interval": "25s", "size": "1GiB"}})
+        self.job.create_topics(*BROKER, partitions=1)
+        self.job.produce("in", [{"key": str(n), "value": {"who": f"w{n % 7}", "x": n}, "timestamp_ms": 1714554000000 + n}
+                                for n in range(106000)], *BROKER)
+        self.assertRegex(self.job.run("--close-windows", *BROKER), r"node=n in=106000\b")
+        self.assert_bypassed()
+
     def test_q9(self):
         """Each commit logs the bids of its last five seconds, so the short first transactions must not decide."""
         runs = self.load_events(Q9_EVENTS)
