@@ -28,6 +28,7 @@ ALL_LATER, ROWS_LATER = {"rows": 10, "tombstones": 10}, {"rows": 10}
 TIMEOUT = step(state="timestamp", until="state + 10", end=f"SELECT key, {T} - timestamp AS v FROM record")
 # It has timers, none of which gives a result.
 SILENT_TIMERS = step(state="timestamp", until="state + 5000", end="SELECT 0 AS v FROM record WHERE false")
+MARKER = step(select="SELECT key, coalesce(value, json_object('v', -1)) AS value FROM record")
 EXPIRY = step(until="state + 5", state="timestamp", end="SELECT key, NULL AS value FROM record")
 
 
@@ -286,13 +287,27 @@ class Places(Runs):
                 self.assertEqual(entries_left(job), [])
 
     def test_a_row_that_is_made_of_a_deletion_has_the_same_place_on_one_partition_and_on_several(self):
-        revive = step(select="SELECT key, coalesce(value, json_object('v', -1)) AS value FROM record")
         for partitions in 1, 3:
-            with harness.Job(topology(chain(first=revive, orders=("time", "5ms")), ["in"], SOURCES[1])) as job:
+            with harness.Job(topology(chain(first=MARKER, orders=("time", "5ms")), ["in"], SOURCES[1])) as job:
                 job.create_topics(partitions=partitions)
                 job.produce("in", [change(*one) for one in ((110, 1), (103, None), (113, 2))])
                 job.run("--close-windows")
                 self.assertEqual([value_of(one) for one in job.consume("out")], [-1, 1, 2])
+
+    def test_such_a_row_stays_among_the_rows_that_are_dated_alike(self):
+        for orders, ms in itertools.product((("time", "20ms"), ("2ms", "20ms"), ("20ms", "20ms")), (105, 9000)):
+            with self.subTest(orders=orders, ms=ms):
+                changes = [change(*one) for one in ((100, 1), (ms, None), (107, 2), (300, 3))]
+                out, _ = self.run_job(chain(first=MARKER, orders=orders, dates=ALL_LATER), {"in": changes}, SOURCES[1])
+                self.assertEqual([value_of(one) for one in out], [1, -1, 2, 3])
+
+    def test_it_does_so_in_a_task_that_has_seen_none_of_them_yet(self):
+        with harness.Job(topology(chain(first=MARKER, orders=("time", "20ms"), dates=ALL_LATER), ["in"], SOURCES[1])) as job:
+            job.create_topics(partitions=3)
+            for changes in [(105, None)], [(104, 1, "k", 1), (300, 2)]:
+                job.produce("in", [change(*one) for one in changes])
+            job.run("--close-windows")
+            self.assertEqual([value_of(one) for one in job.consume("out")], [1, -1, 2])
 
     def test_it_stays_behind_a_row_that_is_dated_later_than_the_next_row(self):
         self.expect(chain(dates={}), [change(100, 1, later=15), change(101, 2, later=5), (102, None)], [2, 1, None])
@@ -548,6 +563,24 @@ class Refusals(Runs):
         total = {"use": "aggregate", "params": {"columns": ["list(v) AS vs"]}}
         self.assertEqual(self.check({"use": "sql", "params": {"select": self.DATED}}, total)[0], 0)
 
+    def test_nor_may_sql_keyed_compute_the_timestamp_of_rows_that_are_made_of_deletions(self):
+        def check(first, source):
+            nodes = {"first": first | {"from": "in"},
+                     "dated": step(select=self.DATED + " WHERE value IS NOT NULL") | {"from": "first"},
+                     "last": PASS | {"from": "dated", "order": "20ms"}}
+            with harness.Job(topology(nodes, ["in"], source)) as job:
+                done = job.call("check", code=None)
+                return done.returncode, done.stderr
+
+        for first in MARKER, {"use": "sql", "params": {"select": "SELECT key, v, at FROM record"}}:
+            with self.subTest(first=first):
+                code, said = check(first, SOURCES[1])
+                self.assertEqual(code, 2)
+                self.assertRegex(said, r'node "dated" computes timestamp for rows that may be made of tombstones.*'
+                                       r'"where": "value IS NOT NULL" on "first"')
+                self.assertEqual(check(first | {"where": "value IS NOT NULL"}, SOURCES[1])[0], 0)
+                self.assertEqual(check(first, SOURCES[0])[0], 0)
+
     def test_a_plugin_that_dates_rows_later_before_a_single_duration_gets_a_warning(self):
         nodes = chain(dates=ALL_LATER, orders=("time", "20ms"))
         for source in SOURCES:
@@ -574,7 +607,8 @@ class Cost(Runs):
             before = os.times().children_user
             self.run_job({"last": Deletions.HOLD | {"from": "in", "order": "1h"}}, {"in": records})
             return os.times().children_user - before
-        self.assertLess(cpu_seconds(400000), 1 + 1.5 * cpu_seconds(0))
+        # A tombstone that is behind at all has an entry in the store, so both runs write those.
+        self.assertLess(cpu_seconds(400000), 1 + 1.5 * cpu_seconds(1))
 
     def test_nor_do_its_rows_that_come_late_among_deletions(self):
         def cpu_seconds(orders, keys):

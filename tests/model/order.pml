@@ -46,6 +46,12 @@
  *   NOHOLD    a row moves back past the tombstone that it follows
  *   NOSTART   a tombstone moves back among the rows of a shorter duration
  *
+ * MARKERS: a node makes a row of a deletion, and dates all rows later by the same time. A sorter with
+ * a duration follows. The deletion's timestamp is its place, or far ahead. The marker must come between
+ * the rows before and after it, and without a timestamp that is ahead also after a row of another task.
+ *   NOTIMELY  the lead limits every marker
+ *   NOFORWARD a marker that is ahead stays at its place, as a tombstone does
+ *
  * PLACES: a partition has a row, two deletions of its key with any times, and a row that may go to
  * another task. The reader of the source may die. Each deletion must be released at its own time, but
  * between its neighbours, whichever task gets the last row.
@@ -372,6 +378,47 @@ end:
                 assert(lead > 0 || time == MAX(now, start));
                 deleted = time; stamp = now - behind; time = 0; behind = 0 }
     od
+}
+#endif
+
+#ifdef MARKERS
+/* The places are 1 for the row before, 2 for the marker and 3 for the row after. */
+#define DURATION 4
+#define SORTED(place, timestamp) MIN(timestamp, (place) + DURATION)
+
+byte later, lead, before, marker, after;
+bool is_ahead, is_other_task;
+
+inline admit_row(time, place)
+{
+    time = SORTED(place, place + later);
+    lead = MAX(lead, time - place)
+}
+
+active proctype sorter()
+{
+    atomic { select (later : 0 .. 3);
+             if
+             :: is_ahead = true
+             :: is_other_task = true
+             :: skip
+             fi }
+    do
+    :: d_step { before == 0 -> admit_row(before, 1) }
+    :: d_step { marker == 0 && (before > 0 || is_other_task) ->
+                marker = SORTED(2, (is_ahead -> NEVER : 2) + later);
+#if defined(NOTIMELY)
+                marker = MIN(marker, 2 + lead)
+#elif defined(NOFORWARD)
+                marker = (is_ahead -> 2 : marker)
+#else
+                marker = (is_ahead -> MIN(marker, 2 + lead) : marker)
+#endif
+              }
+    :: d_step { after == 0 && marker > 0 -> admit_row(after, 3) }
+    :: before > 0 && after > 0 -> break
+    od;
+    assert(before < marker && marker < after)
 }
 #endif
 

@@ -37,12 +37,15 @@ def durations_after(chain, is_cause):
 
 
 def must_be_refused(chain):
-    """SQL computes `timestamp` and passes tombstones, upstream of a duration."""
-    has_tombstones, is_dated = True, False
+    """SQL computes `timestamp` upstream of a duration, and passes tombstones or rows that are made of deletions."""
+    has_tombstones, is_dated, has_markers, has_dated_markers = True, False, False, False
     for step in chain["steps"]:
-        if is_dated and step["duration"]:
+        if (is_dated or has_dated_markers) and step["duration"]:
             return True
-        passes = (has_tombstones or step["side"]) and step["kind"] != "revive"
+        has_tombstones |= step["side"]
+        has_markers |= has_tombstones and chain["has_field"] and "revive" in step["kind"]
+        has_dated_markers |= has_markers and "later" in step["kind"]
+        passes = has_tombstones and "revive" not in step["kind"]
         is_dated = passes and (is_dated or step["kind"] == "later")
         has_tombstones = passes or step["kind"] in ("delete", "replace", "expire")
     return False
@@ -72,8 +75,8 @@ def has_skew(chain):
 
 def has_disorder(chain):
     """A node dates rows later, or makes them from the time of a deletion that is off. A duration rightly moves them."""
-    return durations_after(chain, lambda step: step["kind"] == "later" or (
-        has_skew(chain) and (step["kind"] == "revive" or has_timers(step))))
+    return durations_after(chain, lambda step: "later" in step["kind"] or (
+        has_skew(chain) and ("revive" in step["kind"] or has_timers(step))))
 
 
 def takes_deletions_at_once(chain):
@@ -167,7 +170,7 @@ def differences(expected, written):
 def described(chain):
     lines = ["source " + ("with" if chain["has_field"] else "without") + f" `timestamp`, pause after {chain['pause']}"]
     for name, step in zip(NAMES, chain["steps"], strict=False):
-        words = [step["kind"] + f" {step['timeout']}ms" * (has_timers(step) or step["kind"] == "later"),
+        words = [step["kind"] + f" {step['timeout']}ms" * (has_timers(step) or "later" in step["kind"]),
                  step["side"] and "a second path from the source", step["by"] and f"by {step['by']}",
                  f"order {step['duration']}ms" if step["duration"] else "order time"]
         lines.append(f"{name}: {', '.join(filter(None, words))}")

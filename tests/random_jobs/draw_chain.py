@@ -35,6 +35,8 @@ KINDS = {
     "hold": (2, TIMER | {"state": "CASE WHEN value IS NOT NULL THEN timestamp END", "end": ROW_OF_TIMER}),
     "expire": (2, TIMER | {"end": "SELECT key, NULL AS value FROM record"}),
     "later": (0.3, {"state": "1", "select": "SELECT key, value, timestamp + {timeout} AS timestamp FROM record"}),
+    "revive later": (1, {"state": "1", "select": "SELECT key, coalesce(value, json_object('v', '{name}')) AS value, "
+                                                 "timestamp + {timeout} AS timestamp FROM record"}),
 }
 # Leat cannot tell that the first keeps the key, so both give a repartition.
 BY = {"key": "key || ''", "letter": "substr(key, 1, 1)"}

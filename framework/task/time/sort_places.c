@@ -80,6 +80,13 @@ static int64_t find_place(const struct sort_item *item, int64_t added_ms)
     return within(own_ms, larger(key->time_ms - added_ms, 0), key->time_ms);
 }
 
+/* A deletion and its results have a timestamp from another clock, which may be years ahead. Once a
+   sorter has found that it is not, a later timestamp is one that a node has computed. */
+static bool may_be_ahead(const struct sort_item *item)
+{
+    return item->deletion != NO_DELETION && item->deletion != DELETION_TIMELY;
+}
+
 /* Returns the time at which an item belongs. For a timer's result, that is before the timer. */
 static int64_t find_own_time(const struct sort_item *item, int64_t place_ms)
 {
@@ -98,8 +105,8 @@ static int64_t find_tombstone_time(const struct sort_places *places,
     if (!sort_key_is_of_record(&item->key)) {
         place_ms = within(own_ms, from_ms - waiting->input_delay_ms, place_ms);
     }
-    int64_t time_ms = larger(sort_time_add(place_ms, places->lead_ms),
-                             item->deletion == NO_DELETION ? own_ms : 0);
+    int64_t time_ms =
+        larger(sort_time_add(place_ms, places->lead_ms), may_be_ahead(item) ? 0 : own_ms);
     time_ms =
         larger(time_ms, smaller(sort_time_add(place_ms, places->old_lead_ms), places->start_ms));
     return within(time_ms, from_ms - waiting->order_ms, from_ms);
@@ -115,15 +122,16 @@ static void note_old_lead(struct sort_places *places, int64_t earliest_ms, int64
     places->changed = true;
 }
 
-/* A row that is made of a deletion has the deletion's timestamp, which may be years ahead. */
+/* A row whose timestamp may be ahead is as late as a tombstone, except that it can move forward. */
 static int64_t find_row_time(struct sort_places *places, const struct graph_waiting *waiting,
                              const struct sort_item *item, int64_t place_ms)
 {
     int64_t from_ms = item->key.time_ms, own_ms = find_own_time(item, place_ms);
     int64_t time_ms =
         within(own_ms, from_ms - waiting->order_ms, sort_time_add(from_ms, waiting->order_ms));
-    if (item->deletion != NO_DELETION) {
-        return smaller(time_ms, find_tombstone_time(places, waiting, item, place_ms));
+    if (may_be_ahead(item)) {
+        return smaller(time_ms, larger(find_tombstone_time(places, waiting, item, place_ms),
+                                       sort_time_add(place_ms, places->lead_ms)));
     }
     if (item->key.place_ms == NO_PLACE && place_ms > larger(from_ms - waiting->added_ms, 0)) {
         note_old_lead(places, from_ms - waiting->added_ms, time_ms);
@@ -178,6 +186,14 @@ int64_t sort_places_of_results(const struct graph_waiting *waiting, const struct
         item->key.time_ms - find_place(item, larger(waiting->added_ms - waiting->order_ms, 0));
     ensure(kept_ms >= 0);
     return larger(time_ms - kept_ms, NO_PLACE);
+}
+
+enum deletion sort_places_deletion_of_results(const struct sort_item *item, int64_t place_ms)
+{
+    if (!may_be_ahead(item)) {
+        return item->deletion;
+    }
+    return item->record.timestamp_ms <= place_ms ? DELETION_TIMELY : DELETION_SORTED;
 }
 
 /* ---- Items of release 0.6.0 ---- */

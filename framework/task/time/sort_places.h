@@ -57,6 +57,8 @@ void sort_places_postpone(struct sort_item *item, int64_t until_ms);
 /** Returns the place of the results of an item that is released at the sort time `time_ms`. */
 int64_t sort_places_of_results(const struct graph_waiting *waiting, const struct sort_item *item,
                                int64_t time_ms);
+/** Returns which kind of deletion those results are, if they have the place `place_ms`. */
+enum deletion sort_places_deletion_of_results(const struct sort_item *item, int64_t place_ms);
 
 /** Returns the sort time until which a tombstone must wait that is due before the start. Release
  *  0.6.0 has sorted the result of a timer after the records of that timer's time, and the tombstone

@@ -132,7 +132,8 @@ bool tombstones_may_be_made(const struct statement *statement)
 
 uint32_t tombstones_parts(const struct statement *statement)
 {
-    bool passes = statement->member_count == 0 && !tombstones_are_dropped(statement);
+    bool drops = tombstones_are_dropped(statement);
+    bool passes = statement->member_count == 0 && !drops;
     bool makes = false;
     for (int i = 0; i < statement->column_count; i++) {
         if (statement->columns[i].role == COLUMN_VALUE) {
@@ -143,6 +144,7 @@ uint32_t tombstones_parts(const struct statement *statement)
         }
     }
     return (makes ? LEAT_PARTS_MAKES_TOMBSTONES : 0) |
+           (passes || drops ? 0 : LEAT_PARTS_FILLS_TOMBSTONES) |
            (!passes                   ? LEAT_PARTS_ENDS_TOMBSTONES
             : statement->assigns_time ? LEAT_PARTS_DATES_ROWS
                                       : 0);
