@@ -114,7 +114,7 @@ static leat_status keyed_init(leat_context *ctx, void **self)
     if (keyed->end.tree != NULL) {
         leat_declare_parts(ctx, tombstones_parts(&keyed->end) & LEAT_PARTS_MAKES_TOMBSTONES, 0);
     }
-    if (keyed->select.assigns_time) {
+    if (keyed->select.assigns_time || keyed->end.assigns_time) {
         leat_declare_parts(ctx, LEAT_PARTS_SETS_TIMESTAMPS, 0);
     }
     bool sets_key = keyed->select.names_key || keyed->end.names_key;

@@ -295,11 +295,17 @@ class Places(Runs):
                 self.assertEqual([value_of(one) for one in job.consume("out")], [-1, 1, 2])
 
     def test_such_a_row_stays_among_the_rows_that_are_dated_alike(self):
-        for orders, ms in itertools.product((("time", "20ms"), ("2ms", "20ms"), ("20ms", "20ms")), (105, 9000)):
-            with self.subTest(orders=orders, ms=ms):
-                changes = [change(*one) for one in ((100, 1), (ms, None), (107, 2), (300, 3))]
-                out, _ = self.run_job(chain(first=MARKER, orders=orders, dates=ALL_LATER), {"in": changes}, SOURCES[1])
-                self.assertEqual([value_of(one) for one in out], [1, -1, 2, 3])
+        for orders in ("time", "20ms"), ("2ms", "20ms"), ("20ms", "20ms"):
+            with self.subTest(orders=orders):
+                self.expect(chain(first=MARKER, orders=orders, dates=ALL_LATER), [(100, 1), (105, None), (107, 2), (300, 3)],
+                            [1, -1, 2, 3], sources=SOURCES[1:])
+
+    def test_the_later_dates_of_another_source_do_not_move_one_that_is_ahead_behind_the_next_row(self):
+        nodes = chain(first=MARKER, orders=("time", "20ms"), also=["dated"])
+        nodes["dated"] = {"use": DATING, "from": "b", "params": {"rows": 15}}
+        inputs = {"in": [change(*one) for one in ((100, 1), (110, None), (107, 2), (300, 3))], "b": [change(50, 7, "k")]}
+        out, _ = self.run_job(nodes, inputs, SOURCES[1])
+        self.assertEqual([value_of(one) for one in out], [7, 1, -1, 2, 3])
 
     def test_it_does_so_in_a_task_that_has_seen_none_of_them_yet(self):
         with harness.Job(topology(chain(first=MARKER, orders=("time", "20ms"), dates=ALL_LATER), ["in"], SOURCES[1])) as job:
@@ -563,23 +569,25 @@ class Refusals(Runs):
         total = {"use": "aggregate", "params": {"columns": ["list(v) AS vs"]}}
         self.assertEqual(self.check({"use": "sql", "params": {"select": self.DATED}}, total)[0], 0)
 
-    def test_nor_may_sql_keyed_compute_the_timestamp_of_rows_that_are_made_of_deletions(self):
-        def check(first, source):
-            nodes = {"first": first | {"from": "in"},
-                     "dated": step(select=self.DATED + " WHERE value IS NOT NULL") | {"from": "first"},
-                     "last": PASS | {"from": "dated", "order": "20ms"}}
+    def test_nor_may_sql_compute_the_timestamp_of_rows_that_it_has_made_of_deletions(self):
+        def check(dating, source=SOURCES[1], **nodes):
+            nodes = {name: node | {"from": before} for before, (name, node) in zip(("in", *nodes), nodes.items(), strict=False)}
+            nodes |= {"dated": dating | {"from": list(nodes)[-1]}, "last": PASS | {"from": "dated", "order": "20ms"}}
             with harness.Job(topology(nodes, ["in"], source)) as job:
                 done = job.call("check", code=None)
                 return done.returncode, done.stderr
 
-        for first in MARKER, {"use": "sql", "params": {"select": "SELECT key, v, at FROM record"}}:
-            with self.subTest(first=first):
-                code, said = check(first, SOURCES[1])
+        select, dropping = self.DATED + " WHERE value IS NOT NULL", {"where": "value IS NOT NULL"}
+        for dating in step(select=select), {"use": "sql", "params": {"select": select}}:
+            with self.subTest(dating=dating):
+                code, said = check(dating, first=MARKER)
                 self.assertEqual(code, 2)
-                self.assertRegex(said, r'node "dated" computes timestamp for rows that may be made of tombstones.*'
+                self.assertRegex(said, r'node "dated" computes timestamp for rows that are made of tombstones.*'
                                        r'"where": "value IS NOT NULL" on "first"')
-                self.assertEqual(check(first | {"where": "value IS NOT NULL"}, SOURCES[1])[0], 0)
-                self.assertEqual(check(first, SOURCES[0])[0], 0)
+                self.assertEqual(check(dating, first=MARKER | dropping)[0], 0)
+                self.assertEqual(check(dating, SOURCES[0], first=MARKER)[0], 0)
+                self.assertEqual(check(dating, first=step(select="SELECT key, v, at FROM record"))[0], 0)
+                self.assertEqual(check(dating, expiring=EXPIRY | dropping, first=MARKER)[0], 0)
 
     def test_a_plugin_that_dates_rows_later_before_a_single_duration_gets_a_warning(self):
         nodes = chain(dates=ALL_LATER, orders=("time", "20ms"))
@@ -587,6 +595,9 @@ class Refusals(Runs):
             log = self.run_job(nodes, {"in": [change(100, 1), change(105, None)]}, source)[1]
             self.assertRegex(log, r'node "last": the tombstone of key "k" may overtake an earlier row.*marks the deletion')
         self.expect(nodes, [(100, 1), (105, -1)], [1, -1])
+        nodes = chain(first=MARKER, dates=ALL_LATER, orders=("time", "20ms"))
+        log = self.run_job(nodes, {"in": [change(100, 1), change(9000, None), change(107, 2)]}, SOURCES[1])[1]
+        self.assertIn('the tombstone of key "k" may overtake an earlier row', log)
 
 
 class Cost(Runs):

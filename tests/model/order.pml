@@ -47,10 +47,11 @@
  *   NOSTART   a tombstone moves back among the rows of a shorter duration
  *
  * MARKERS: a node makes a row of a deletion, and dates all rows later by the same time. A sorter with
- * a duration follows. The deletion's timestamp is its place, or far ahead. The marker must come between
- * the rows before and after it, and without a timestamp that is ahead also after a row of another task.
- *   NOTIMELY  the lead limits every marker
- *   NOFORWARD a marker that is ahead stays at its place, as a tombstone does
+ * a duration follows, which also gets rows with other dates. The deletion's timestamp is its place, or
+ * far ahead. The marker must precede the next row. Unless it is ahead, it must follow the row before it,
+ * which may come from another task.
+ *   NOTIMELY  every marker stays at its place
+ *   FORWARD   a marker that is ahead moves forward by the lead
  *
  * PLACES: a partition has a row, two deletions of its key with any times, and a row that may go to
  * another task. The reader of the source may die. Each deletion must be released at its own time, but
@@ -387,7 +388,7 @@ end:
 #define SORTED(place, timestamp) MIN(timestamp, (place) + DURATION)
 
 byte later, lead, before, marker, after;
-bool is_ahead, is_other_task;
+bool is_ahead;
 
 inline admit_row(time, place)
 {
@@ -397,28 +398,26 @@ inline admit_row(time, place)
 
 active proctype sorter()
 {
-    atomic { select (later : 0 .. 3);
+    atomic { select (later : 0 .. 3); select (lead : 0 .. 3);
              if
              :: is_ahead = true
-             :: is_other_task = true
              :: skip
              fi }
     do
     :: d_step { before == 0 -> admit_row(before, 1) }
-    :: d_step { marker == 0 && (before > 0 || is_other_task) ->
-                marker = SORTED(2, (is_ahead -> NEVER : 2) + later);
+    :: d_step { marker == 0 ->
 #if defined(NOTIMELY)
-                marker = MIN(marker, 2 + lead)
-#elif defined(NOFORWARD)
-                marker = (is_ahead -> 2 : marker)
+                marker = 2
+#elif defined(FORWARD)
+                marker = SORTED(2, 2 + (is_ahead -> lead : later))
 #else
-                marker = (is_ahead -> MIN(marker, 2 + lead) : marker)
+                marker = SORTED(2, 2 + (is_ahead -> 0 : later))
 #endif
               }
     :: d_step { after == 0 && marker > 0 -> admit_row(after, 3) }
     :: before > 0 && after > 0 -> break
     od;
-    assert(before < marker && marker < after)
+    assert(marker < after && (before < marker || is_ahead))
 }
 #endif
 

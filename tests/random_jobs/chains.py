@@ -38,12 +38,15 @@ def durations_after(chain, is_cause):
 
 def must_be_refused(chain):
     """SQL computes `timestamp` upstream of a duration, and passes tombstones or rows that are made of deletions."""
-    has_tombstones, is_dated, has_markers, has_dated_markers = True, False, False, False
+    has_tombstones, is_dated = True, False
+    has_deletions, has_markers, has_dated_markers = chain["has_field"], False, False
     for step in chain["steps"]:
         if (is_dated or has_dated_markers) and step["duration"]:
             return True
         has_tombstones |= step["side"]
-        has_markers |= has_tombstones and chain["has_field"] and "revive" in step["kind"]
+        has_deletions |= step["side"] and chain["has_field"]
+        has_markers |= has_deletions and "revive" in step["kind"]
+        has_deletions &= "revive" not in step["kind"]
         has_dated_markers |= has_markers and "later" in step["kind"]
         passes = has_tombstones and "revive" not in step["kind"]
         is_dated = passes and (is_dated or step["kind"] == "later")

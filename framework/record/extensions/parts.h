@@ -74,9 +74,9 @@ enum {
     LEAT_PARTS_NEEDS_KEY = 1 << 24,
     /* With LEAT_PARTS_ROWS, each input needs `by`, and part_join_INPUT keeps its rows. */
     LEAT_PARTS_JOINS = 1 << 25,
-    /* It computes the timestamps of a record's results, which keep their sort time. */
+    /* It computes timestamps without LEAT_TIME_ASSIGNS, so its results keep their sort time. */
     LEAT_PARTS_SETS_TIMESTAMPS = 1 << 26,
-    /* With LEAT_PARTS_ENDS_TOMBSTONES, it may make a row of a tombstone. */
+    /* With LEAT_PARTS_ENDS_TOMBSTONES, its SQL asks for tombstones, and makes rows of them. */
     LEAT_PARTS_FILLS_TOMBSTONES = 1 << 27
 };
 

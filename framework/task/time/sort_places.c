@@ -122,7 +122,6 @@ static void note_old_lead(struct sort_places *places, int64_t earliest_ms, int64
     places->changed = true;
 }
 
-/* A row whose timestamp may be ahead is as late as a tombstone, except that it can move forward. */
 static int64_t find_row_time(struct sort_places *places, const struct graph_waiting *waiting,
                              const struct sort_item *item, int64_t place_ms)
 {
@@ -130,8 +129,7 @@ static int64_t find_row_time(struct sort_places *places, const struct graph_wait
     int64_t time_ms =
         within(own_ms, from_ms - waiting->order_ms, sort_time_add(from_ms, waiting->order_ms));
     if (may_be_ahead(item)) {
-        return smaller(time_ms, larger(find_tombstone_time(places, waiting, item, place_ms),
-                                       sort_time_add(place_ms, places->lead_ms)));
+        return smaller(time_ms, find_tombstone_time(places, waiting, item, place_ms));
     }
     if (item->key.place_ms == NO_PLACE && place_ms > larger(from_ms - waiting->added_ms, 0)) {
         note_old_lead(places, from_ms - waiting->added_ms, time_ms);

@@ -143,9 +143,8 @@ uint32_t tombstones_parts(const struct statement *statement)
                     (node_is_constant(value) || value->type == NODE_CASE);
         }
     }
-    return (makes ? LEAT_PARTS_MAKES_TOMBSTONES : 0) |
-           (passes || drops ? 0 : LEAT_PARTS_FILLS_TOMBSTONES) |
-           (!passes                   ? LEAT_PARTS_ENDS_TOMBSTONES
-            : statement->assigns_time ? LEAT_PARTS_DATES_ROWS
-                                      : 0);
+    bool fills = !passes && !drops && tombstones_are_tested(statement);
+    return (makes ? LEAT_PARTS_MAKES_TOMBSTONES : 0) | (fills ? LEAT_PARTS_FILLS_TOMBSTONES : 0) |
+           (passes ? 0 : LEAT_PARTS_ENDS_TOMBSTONES) |
+           (statement->assigns_time ? LEAT_PARTS_DATES_ROWS : 0);
 }
