@@ -349,6 +349,10 @@ class Application:
         out = self.run_command("state", "scan", store, "--json")
         return {row["key"]: row["value"] for row in map(json.loads, out.splitlines())}
 
+    def has_stores_of_killed_run(self):
+        done = subprocess.run(self.argv("state", str(self.file), "list"), capture_output=True, text=True, timeout=60, check=False)
+        return "did not stop in order" in done.stderr
+
     def start(self, name="a", *arguments, prefix=()):
         instance = Instance(self, name, arguments, prefix)
         self.instances.append(instance)

@@ -503,6 +503,9 @@ class Trial:
             expect(sorted(seen[output]) == sorted(again[output]),
                    f"the continuous reader of {output} saw other records than a second read")
         self.application.delete_unfinished_copies()
+        if self.application.has_stores_of_killed_run():
+            # Static members with no input left end during a rebalance, before any has restored a task.
+            self.application.drain(self.names, 90, "--set", "broker.membership=dynamic")
         for store, expected in self.topology.state(inputs).items():
             found = self.state(store)
             expect(found == expected, f"the state {store} differs: "
