@@ -62,6 +62,13 @@ def may_be_refused(chain):
         needs_whole_delay(step) and step["duration"] < delay_ms for step, delay_ms in pairs)
 
 
+def is_lengthened(chain):
+    """A duration behind a computed timestamp is shorter than its input's delay, so the old release sorted nothing by it."""
+    steps = chain["steps"]
+    return any(0 < step["duration"] < max(one["duration"] for one in steps[:number + 1])
+               and any("later" in one["kind"] for one in steps[:number]) for number, step in enumerate(steps))
+
+
 def may_stop(chain):
     """A timer of its key can pass a deletion that is behind its partition, or behind a later deletion."""
     return has_skew(chain) and any(map(has_timers, chain["steps"]))
@@ -228,8 +235,9 @@ class ChainJudge:
         right, old = self.expected(first, way), self.run(first, way | {"builds": ["old"]})[0]
         settled_ms = chain["pause"] + MOST_SKEW_MS + sum(step["timeout"] for step in chain["steps"])
         late = {change["key"][0] for change in first["changes"] if is_left_late(chain, way, change)}
+        is_too_short = may_be_refused(chain) or is_lengthened(chain)
         spoilt = {key for key in right.keys() | old.keys()
-                  if right.get(key) != old.get(key) or may_be_refused(chain) or key[0] in late}
+                  if right.get(key) != old.get(key) or is_too_short or key[0] in late}
         self.events["upgrades after a wrong order"] += bool(spoilt)
 
         def certain(results):
