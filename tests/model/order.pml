@@ -35,6 +35,12 @@
  *   GOBACK    a node has no last key
  *   FORGET    a restart forgets the last key
  *
+ * GROWN: records come GROWN ticks after their place, and some are late. The node's duration grows from
+ * 0 to that delay, so for a while they miss their turn. The sort keys of its results may never fall, and
+ * those of a record that is not late must be the ones that it came with.
+ *   STORED    a record that has missed its turn always takes the node's last key
+ *   OWNKEY    it always keeps its own key
+ *
  * DURATIONS: a node sends rows and tombstones of one key, whose sort times its duration has raised
  * by DURATIONS. Its timers may send rows too, it may date a row later, and the partition may have a
  * record that is 1 behind. The next sorter has the same duration. Tombstones and rows must keep
@@ -317,6 +323,40 @@ end:
                 last = c_last
 #endif
               }
+    od
+}
+#endif
+
+#ifdef GROWN
+byte place = 1, duration;
+byte released; /* the sort time of the last record that the sorter has released */
+byte last;     /* the node's last key, which its results take */
+
+inline take(arrival)
+{
+    if
+    :: arrival - duration >= released -> released = arrival - duration; key = MAX(last, arrival)
+#if defined(STORED)
+    :: else -> key = last
+#elif defined(OWNKEY)
+    :: else -> key = arrival
+#else
+    :: else -> key = MAX(last, arrival)
+#endif
+    fi;
+    assert(key >= last);
+    last = key;
+    key = 0
+}
+
+active proctype node()
+{
+    byte key;
+end:
+    do
+    :: d_step { place < 8 -> place++; take(place + GROWN); assert(last == place + GROWN) }
+    :: d_step { take(place - 1 + GROWN) } /* a late record */
+    :: d_step { duration = GROWN }
     od
 }
 #endif
