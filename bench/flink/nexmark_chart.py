@@ -3,7 +3,7 @@
 """bench/flink/nexmark_chart.py [OUTPUT]: draws the manual's chart of Nexmark beside Flink.
 
 OUTPUT is a file with what `bench/run nexmark --peers` has printed. Its figures replace the table in
-docs/reference/performance.md. The chart is always drawn from that table, so the two agree.
+bench/README.md. The chart is always drawn from that table, so the two agree.
 """
 import argparse
 import math
@@ -12,7 +12,7 @@ import sys
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-PAGE = ROOT / "docs/reference/performance.md"
+PAGE = ROOT / "bench/README.md"
 CHART = ROOT / "docs/images/nexmark.svg"
 TABLE_ROWS = re.compile(r"(?:^\| q\d+ \|.*\n)+", re.MULTILINE)
 
@@ -119,7 +119,7 @@ def main() -> None:
         except (OSError, ValueError) as error:
             sys.exit(f"{output}: {error}")
         PAGE.write_text(page, encoding="utf-8")
-        print(f"{PAGE.relative_to(ROOT)} has the new table. Update the sentences beside it, and those in README.md.")
+        print(f"{PAGE.relative_to(ROOT)} has the new table. Update the sentences beside it, and those in README.md and on the page Performance.")
     CHART.write_text(draw(read_page(page)), encoding="utf-8")
 
 
