@@ -119,7 +119,7 @@ def main() -> None:
         except (OSError, ValueError) as error:
             sys.exit(f"{output}: {error}")
         PAGE.write_text(page, encoding="utf-8")
-        print(f"{PAGE.relative_to(ROOT)} has the new table. Update the sentences beside it, and those in README.md and on the page Performance.")
+        print(f"{PAGE.relative_to(ROOT)} has the new table. Update its sentences there, in Performance and in README.md.")
     CHART.write_text(draw(read_page(page)), encoding="utf-8")
 
 
