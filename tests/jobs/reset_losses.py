@@ -56,7 +56,7 @@ class Case(harness.TestCase):
 
     def send(self, topic, *records, hours_ago=0, **fields):
         """A record is a key and a number."""
-        self.job.produce(self.topic(topic), [{"key": key, "value": {"n": n}, "timestamp_ms": NOW_MS - hours_ago * HOUR_MS,
+        self.job.produce(self.topic(topic), [{"key": key, "value": {"n": n}, "timestamp_ms": NOW_MS - round(hours_ago * HOUR_MS),
                                               **fields} for key, n in records])
 
     def results(self):
@@ -537,9 +537,9 @@ class LostOffsetsOfASink(Case):
 
     def test_a_reset_of_the_sink_chooses_the_place(self):
         self.begin()
-        self.send("sales", ("a", 3), hours_ago=-2)
+        self.send("sales", ("a", 3), hours_ago=-0.75)  # Kafka takes no timestamp that is more than an hour ahead.
         self.assertIn("topology reset FILE --sink lake --to TIME --execute", self.job.run(code=1))
-        later = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime((NOW_MS + HOUR_MS) / 1000))
+        later = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime((NOW_MS + HOUR_MS / 2) / 1000))
         self.job.call("reset", "--sink", "lake", "--to", later, "--execute")
         self.job.run()
         self.assertEqual(self.written(), [1, 3])
@@ -558,6 +558,9 @@ class LostOffsetsOfASink(Case):
         self.job.call("topics", "delete", self.topic("sales"))
         self.job.create_topics()
         self.send("sales", ("a", 5))
+        if KAFKA and re.search(r"^librdkafka 2\.[012]\.", self.job.execute("version").stdout, re.M):  # It tells no topic ids.
+            self.assertIn("or the topic was recreated", self.job.run(code=1))
+            self.job.run("--accept-loss")
         self.assertEqual(warnings(self.job.run()), [])
         self.assertEqual(self.written(), [1, 5])
         self.tool("forget", f"{self.name}/lake")
