@@ -239,7 +239,8 @@ static enum status try_start(struct wait_state *waiting, struct error *error)
     if (wait->checks_outputs && (!topics->begun || (wait->is_new_instance && !topics->has_run))) {
         TRY(output_keys_check(wait->program->graph, wait->broker, topics->begun, error));
     }
-    return prepare_create(wait->program, wait->broker, wait->until_end, topics, error);
+    TRY(prepare_create(wait->program, wait->broker, wait->until_end, topics, error));
+    return wait->check == NULL ? STATUS_OK : wait->check(wait->self, topics, error);
 }
 
 /* The recovery of a task then knows that the refusal has named one of its nodes. */
@@ -257,7 +258,7 @@ static void mark_accepted_losses(const struct graph *graph, struct prepared_topi
 }
 
 /* Repeats try_start after temporary errors, up to the connect timeout. A broker that has just come
-   up does not know all of its topics at once. */
+   up does not know all of its topics at once, and a new topic has no leaders at first. */
 enum status shape_wait_and_prepare(const struct shape_wait *wait, struct prepared_topics *topics,
                                    struct error *error)
 {

@@ -27,6 +27,8 @@ struct shape_wait {
     struct continuation *continuation; /* It tells of --accept-loss, and may be NULL. */
     bool checks_outputs;  /* The first start of a job makes the check of output_keys.h. */
     bool is_new_instance; /* Its directory shows no earlier start. */
+    /** Makes further checks once the topics exist. It is repeated too, and may be NULL. */
+    enum status (*check)(void *self, struct prepared_topics *topics, struct error *error);
 };
 
 /** Waits until the workers may join the consumer group, and prepares the topics. No worker of this

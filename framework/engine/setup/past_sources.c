@@ -85,8 +85,9 @@ void past_sources_extend(struct past_sources *sources, const struct metrics *met
 
 /* ---- The check ---- */
 
-/* The offsets between the start and the end of all partitions, or 0 if that is not known. */
-static int64_t count_offsets(const struct check *check, uint32_t topic)
+/* Adds the offsets between the start and the end of all partitions to `*total`. */
+static enum status count_offsets(const struct check *check, uint32_t topic, int64_t *total,
+                                 struct error *error)
 {
     size_t count = (size_t)check->topics->items[topic].partition_count;
     AUTO_FREE struct broker_partition *partitions = memory_allocate(count * sizeof *partitions);
@@ -95,32 +96,30 @@ static int64_t count_offsets(const struct check *check, uint32_t topic)
     for (size_t p = 0; p < count; p++) {
         partitions[p] = (struct broker_partition){check->graph->topics[topic].name, (int32_t)p};
     }
-    struct error ignored;
-    if (broker_log_ranges(check->broker, partitions, count, starts, ends, &ignored) != STATUS_OK) {
-        return 0;
-    }
-    int64_t total = 0;
+    TRY(broker_log_ranges(check->broker, partitions, count, starts, ends, error));
     for (size_t p = 0; p < count; p++) {
-        total += ends[p] - starts[p];
+        *total += ends[p] - starts[p];
     }
-    return total;
+    return STATUS_OK;
 }
 
-/* Whether a sink downstream of the source may hold its results. The topics of a sink whose records
-   choose theirs are not known. */
-static bool has_results(const struct check *check, uint32_t source)
+/* Finds whether a sink downstream of the source may hold its results. The topics of a sink whose
+   records choose theirs are not known. */
+static enum status find_results(const struct check *check, uint32_t source, bool *found,
+                                struct error *error)
 {
     const struct graph *graph = check->graph;
-    for (uint32_t t = 0; t < graph->topic_count; t++) {
+    for (uint32_t t = 0; t < graph->topic_count && !*found; t++) {
         const struct graph_topic *topic = &graph->topics[t];
         bool is_written = topic->role == TOPIC_SINK || topic->role == TOPIC_OUTLET;
         if ((is_written || topic->role == TOPIC_CHOSEN) &&
-            graph_reaches(graph, source, topic->node, GRAPH_ANYWHERE) &&
-            (!is_written || count_offsets(check, t) > 0)) {
-            return true;
+            graph_reaches(graph, source, topic->node, GRAPH_ANYWHERE)) {
+            int64_t count = 0;
+            TRY(is_written ? count_offsets(check, t, &count, error) : STATUS_OK);
+            *found = !is_written || count > 0;
         }
     }
-    return false;
+    return STATUS_OK;
 }
 
 static enum status check_topic(const struct check *check, uint32_t index, struct error *error)
@@ -129,9 +128,12 @@ static enum status check_topic(const struct check *check, uint32_t index, struct
     const struct graph_topic *topic = &graph->topics[index];
     const struct config_source *source =
         &graph->config->sources[graph->nodes[topic->node].config_index];
-    int64_t count = source->start == CONFIG_START_STOP ? 0 : count_offsets(check, index);
-    if (count == 0 ||
-        (source->start == CONFIG_START_EARLIEST && !has_results(check, topic->node))) {
+    int64_t count = 0;
+    bool does_harm = source->start != CONFIG_START_EARLIEST;
+    TRY(source->start == CONFIG_START_STOP ? STATUS_OK
+                                           : count_offsets(check, index, &count, error));
+    TRY(count == 0 ? STATUS_OK : find_results(check, topic->node, &does_harm, error));
+    if (count == 0 || !does_harm) {
         return STATUS_OK;
     }
     AUTO_FREE char *loss = memory_format(

@@ -21,7 +21,8 @@ bool past_sources_are_empty(const struct past_sources *sources);
 
 /** Compares the list with the offsets that prepare_survey has found, and adds their topics to it.
  *  The job has `begun` if a listed topic has offsets, whoever has committed them. Fails with
- *  ERROR_OFFSET_LOST, unless `continuation` or the file accepts the loss. */
+ *  ERROR_OFFSET_LOST, unless `continuation` or the file accepts the loss. After STATUS_RETRY, call
+ *  it again. */
 enum status past_sources_check(struct past_sources *sources, struct broker *broker,
                                struct prepared_topics *topics, struct continuation *continuation,
                                struct error *error);

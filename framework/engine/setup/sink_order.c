@@ -91,6 +91,7 @@ enum status sink_order_survey(const struct graph *graph, const struct topic_fact
     const struct broker_group_offset *offsets = NULL;
     size_t count = 0;
     bool has_offsets = false;
+    free(*order);
     *order = NULL;
     for (uint32_t i = 0; i < graph->outlet_count; i++) {
         const struct graph_outlet *outlet = &graph->outlets[i];

@@ -20,8 +20,8 @@ void sink_order_write(const struct graph *graph, uint32_t sub_topology,
 
 struct sink_order;
 
-/** Call it before any worker starts. `*order` is NULL if no sink must be waited for. Release it
- *  with free. */
+/** Call it before any worker starts. It replaces `*order`, by NULL if no sink must be waited for.
+ *  Release that with free, also after a failure. */
 enum status sink_order_survey(const struct graph *graph, const struct topic_facts *topics,
                               struct broker *broker, struct sink_order **order,
                               struct error *error);
