@@ -187,6 +187,7 @@ enum status online_check(const struct program *program, struct error_list *mista
     }
     if (status == STATUS_OK && !topics.begun) {
         status = output_keys_check(program->graph, broker, false, error);
+        status = status == STATUS_RETRY ? STATUS_OK : status; /* The run will ask again. */
     }
     if (status == STATUS_OK) {
         status = prepare_check_creation(program, broker, &topics, error);

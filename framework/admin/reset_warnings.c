@@ -39,14 +39,16 @@ struct loss {
     int64_t gone;    /* These are no longer in the topic. */
     bool is_unasked; /* Some of those are missing although the target does not skip them. */
     bool has_offsets;
+    bool is_uncompared; /* The broker has not told whether the log is the one that was read. */
 };
 
-static bool has_topic(const struct reset *reset, const char *name)
+/* A topic of which the broker says nothing may hold state. */
+static bool may_have_topic(const struct reset *reset, const char *name)
 {
     struct broker_topic found;
     struct error missing;
     return name != NULL &&
-           broker_topic_get(reset->positions.broker, name, &found, &missing) == STATUS_OK;
+           broker_topic_get(reset->positions.broker, name, &found, &missing) != STATUS_NOT_FOUND;
 }
 
 /* The offsets may have expired while the state is still there. Then any record may be in it. */
@@ -60,7 +62,8 @@ static bool has_state_without_offsets(const struct reset *reset)
         }
     }
     for (uint32_t t = 0; t < graph->topic_count; t++) {
-        if (graph->topics[t].role == TOPIC_CHANGELOG && has_topic(reset, graph->topics[t].name)) {
+        if (graph->topics[t].role == TOPIC_CHANGELOG &&
+            may_have_topic(reset, graph->topics[t].name)) {
             return true;
         }
     }
@@ -105,6 +108,7 @@ static struct loss count_loss(const struct reset *reset, size_t first, size_t af
         bool skips_all = reset->to.end && !move->is_table;
         loss.read += read;
         loss.has_offsets |= position->committed != BROKER_NO_OFFSET;
+        loss.is_uncompared |= position->note.overdue && read > 0 && !skips_all;
         if (read > move->log_end || probes[i - first].verdict == LOG_CHANGED) {
             loss.gone += read;
             loss.is_unasked |= read > 0 && !skips_all;
@@ -147,7 +151,7 @@ static void warn_of_unknown_past(struct reset *reset, const struct loss *loss, c
         return;
     }
     uint32_t sub_topology = graph->nodes[graph_find(graph, node)].sub_topology;
-    if (has_topic(reset, graph->sub_topologies[sub_topology].changelog)) {
+    if (may_have_topic(reset, graph->sub_topologies[sub_topology].changelog)) {
         reset_warn(reset,
                    "the state of %s may not be rebuilt in full: the group has no offsets of topic "
                    "%s. If that topic was recreated, or takes the place of another, all that the "
@@ -196,6 +200,13 @@ static void warn_of_source(struct reset *reset, size_t first, size_t after, bool
     }
     if (has_leftovers) {
         note_gone(reset, &loss, "state", "an earlier file");
+    }
+    if (loss.is_uncompared && reset->loss.status == STATUS_OK) {
+        (void)error_set(
+            &reset->loss, STATUS_FATAL, ERROR_TIMED_OUT,
+            "topic %s cannot be compared now with what the job has read, so a state may "
+            "not be rebuilt in full. Try again, or add --accept-loss. Nothing was reset.",
+            loss.topic);
     }
     warn_of_passed(reset, &loss, position->node, use);
     if (reset->moves[first].compacted && use.state_node != NULL &&

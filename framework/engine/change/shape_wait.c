@@ -118,6 +118,7 @@ struct wait_state {
     int64_t began_ms, warn_ms;
     bool removed_own; /* This instance's former members were asked to leave. */
     bool waited;      /* Time has passed since the last compatibility check. */
+    bool state_lost;  /* A try has found that, before it created the changelog anew. */
 };
 
 /* Sleeps, and fails with ERROR_STOPPED if the process is asked to stop meanwhile. */
@@ -239,6 +240,8 @@ static enum status try_start(struct wait_state *waiting, struct error *error)
     if (wait->checks_outputs && (!topics->begun || (wait->is_new_instance && !topics->has_run))) {
         TRY(output_keys_check(wait->program->graph, wait->broker, topics->begun, error));
     }
+    waiting->state_lost |= topics->compatibility.state_lost;
+    topics->compatibility.state_lost = waiting->state_lost;
     TRY(prepare_create(wait->program, wait->broker, wait->until_end, topics, error));
     return wait->check == NULL ? STATUS_OK : wait->check(wait->self, topics, error);
 }

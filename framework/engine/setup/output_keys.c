@@ -129,19 +129,20 @@ static char *describe_fix(const struct sample *sample, const char *sink)
                          wording_setting_on(sink, "partition", "source").text);
 }
 
-/* Returns NULL unless the topic is that of a sink which would move keys. */
+/* Returns NULL unless the topic is that of a sink which would move keys. `error` tells why a topic
+   was not read. */
 static char *describe_move(const struct graph *graph, struct broker *broker,
-                           const struct graph_topic *topic, bool may_be_own)
+                           const struct graph_topic *topic, bool may_be_own, struct error *error)
 {
     struct sample sample = {0};
-    struct error error = {0};
     if (topic->role != TOPIC_SINK || topic->partition != CONFIG_PARTITION_KEY) {
         return NULL;
     }
-    if (take_sample(&sample, broker, topic->name, &error) != STATUS_OK) {
-        log_debug("check", "the keys of topic %s are not checked: %s", topic->name, error.text);
+    if (take_sample(&sample, broker, topic->name, error) != STATUS_OK) {
+        log_debug("check", "the keys of topic %s are not checked: %s", topic->name, error->text);
         return NULL;
     }
+    *error = (struct error){0};
     if (sample.moved[topic->partitioner] == 0 || (may_be_own && !fits_some_partitioner(&sample))) {
         return NULL;
     }
@@ -156,7 +157,7 @@ static char *describe_move(const struct graph *graph, struct broker *broker,
 void output_keys_find(const struct graph *graph, struct broker *broker, struct text_list *findings)
 {
     for (uint32_t t = 0; t < graph->topic_count; t++) {
-        char *text = describe_move(graph, broker, &graph->topics[t], false);
+        char *text = describe_move(graph, broker, &graph->topics[t], false, &(struct error){0});
         if (text != NULL) {
             text_list_add(findings, text);
         }
@@ -172,7 +173,12 @@ enum status output_keys_check(const struct graph *graph, struct broker *broker, 
             graph->config->sinks[graph->nodes[topic->node].config_index].states_partitioner) {
             continue;
         }
-        AUTO_FREE char *text = describe_move(graph, broker, topic, may_be_own);
+        struct error failure = {0};
+        AUTO_FREE char *text = describe_move(graph, broker, topic, may_be_own, &failure);
+        if (failure.status == STATUS_RETRY) {
+            *error = failure;
+            return STATUS_RETRY;
+        }
         if (text != NULL) {
             return error_set(error, STATUS_BAD_CONFIG, ERROR_CONFIG,
                              "%s. To move the keys, write %s. Nothing was processed.", text,

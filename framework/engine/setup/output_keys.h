@@ -16,7 +16,7 @@
 void output_keys_find(const struct graph *graph, struct broker *broker, struct text_list *findings);
 /** For the first start of a job. Refuses the first such sink that does not state `partitioner`.
  *  With `may_be_own` the job may have written the keys before its topic grew, so they count only
- *  if another partitioner fits them all. */
+ *  if another partitioner fits them all. A topic that does not answer now gives STATUS_RETRY. */
 enum status output_keys_check(const struct graph *graph, struct broker *broker, bool may_be_own,
                               struct error *error);
 
