@@ -37,9 +37,11 @@
  *
  * GROWN: records come GROWN ticks after their place, and some are late. The node's duration grows from
  * 0 to that delay, so for a while they miss their turn. The sort keys of its results may never fall, and
- * those of a record that is not late must be the ones that it came with.
+ * those of a record that is not late must be the ones that it came with. A timer before the node's lower
+ * bound fires at once, and its result must not be dated later than its place.
  *   STORED    a record that has missed its turn always takes the node's last key
  *   OWNKEY    it always keeps its own key
+ *   EARLYKEY  the key of a timer that fires at once has no extra grace
  *
  * DURATIONS: a node sends rows and tombstones of one key, whose sort times its duration has raised
  * by DURATIONS. Its timers may send rows too, it may date a row later, and the partition may have a
@@ -331,6 +333,7 @@ end:
 byte place = 1, duration;
 byte released; /* the sort time of the last record that the sorter has released */
 byte last;     /* the node's last key, which its results take */
+byte bound;    /* the time that the node had reached when its duration grew */
 
 inline take(arrival)
 {
@@ -356,7 +359,15 @@ end:
     do
     :: d_step { place < 8 -> place++; take(place + GROWN); assert(last == place + GROWN) }
     :: d_step { take(place - 1 + GROWN) } /* a late record */
-    :: d_step { duration = GROWN }
+    /* The last record has set a timer for the time after its place. */
+    :: d_step { place + 1 <= bound ->
+#ifdef EARLYKEY
+                last = MAX(last, place + 1);
+#else
+                last = MAX(last, place + 1 + GROWN);
+#endif
+                assert(place + 1 <= last - GROWN) }
+    :: d_step { duration == 0 -> duration = GROWN; bound = released }
     od
 }
 #endif

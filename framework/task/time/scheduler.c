@@ -376,7 +376,10 @@ static bool fails_again(struct task *task, const struct failed_timer *failed_tim
 
 /* Sets the sort key and the times for the callback of a timer. Timers fire ahead of the record that
    makes them due, so the event time is set to 1 ms before the timer is due. Removals set
-   no sort key, because no key may depend on when they run. */
+   no sort key, because no key may depend on when they run.
+
+   A timer that the node's lower bound fires early keeps the sort key that it would have had. With
+   an earlier one, its results would look dated later, and the next sorter would take a lead. */
 static void move_to_timer(const struct due *due, const leat_timer *timer)
 {
     struct instance *instance = due->instance;
@@ -385,7 +388,9 @@ static void move_to_timer(const struct due *due, const leat_timer *timer)
     bool immediate = !stream && timer->time_ms <= 0 && task->order != NULL;
     int64_t due_ms = stream ? timer_due_time(instance, timer->time_ms) : 0;
     if (task->order != NULL && !task->work->removes) {
-        const struct sort_timer own = {.due_ms = due_ms,
+        bool is_early = due_ms > 0 && due_ms <= instance->least_time_ms;
+        int64_t key_ms = is_early ? sort_time_add(due_ms, instance->extra_grace_ms) : due_ms;
+        const struct sort_timer own = {.due_ms = key_ms,
                                        .is_tick = due->what == DUE_TICK,
                                        .id = timer->id,
                                        .key = {timer->key.data, timer->key.size}};
