@@ -21,6 +21,12 @@ def entries(job, database):
             for key, value in read_entries(file) if key.startswith(prefix)]
 
 
+def count_tasks(job, database):
+    """Returns how many tasks have entries in the database."""
+    prefix = database.encode() + b"\0"
+    return sum(any(key.startswith(prefix) for key, _ in read_entries(file)) for file in job.folder.glob("exported/*.state"))
+
+
 def format_numbers(job, store):
     return {int.from_bytes(value, "big") for key, value in entries(job, ".formats") if key == store.encode()}
 
@@ -30,8 +36,12 @@ def unread(job, repartition):
     return [value for file in job.folder.glob(f"exported/{repartition}.records") for _, value in read_entries(file)]
 
 
-def require_offset_entries(job, letters):
+def offset_texts(job):
     manifest = json.loads((job.folder / "exported/manifest.json").read_text(encoding="utf-8"))
-    texts = [partition.get("metadata") or "" for topic in manifest["inputs"] for partition in topic["partitions"]]
-    missing = set(letters) - set(re.findall(r" ([A-Za-z])[0-9a-f]{8}=", " ".join(texts)))
+    return " ".join(partition.get("metadata") or "" for topic in manifest["inputs"] for partition in topic["partitions"])
+
+
+def require_offset_entries(job, letters):
+    texts = offset_texts(job)
+    missing = set(letters) - set(re.findall(r" ([A-Za-z])[0-9a-f]{8}=", texts))
     assert not missing, f"no offset has the entries {sorted(missing)}: {texts}"

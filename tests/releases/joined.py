@@ -2,8 +2,10 @@
 """What 0.7.0 stores of `join_many`: rows with and without a join key, long keys, and a change that has given half its results.
 
 A failing result stops the release within that change, so later changes are left unread in the repartitions.
+For the fixture `divided`, the release has then split that state, and has not run again.
 """
 import json
+import shutil
 
 import forms
 from outputs import compare, final_rows, finish, produce, read, stop_at
@@ -12,13 +14,14 @@ from release import create
 
 LONG_KEY, LONG_CITY = "o" * 250, "c" * 250  # The stores have these under their SHA-256.
 CITIES = ["ulm", "", None, LONG_CITY]
+PARTITIONS = 3
 CROWD = 130  # So many orders in one city are more than one step gives results for.
 
 
-def make_topology():
+def make_topology(partitions):
     def join(kind):
         return {"use": "join_many", "from": {"left": "orders", "right": "offers"}, "by": {"left": "city", "right": "city"},
-                "params": {"type": kind, "on": "left.total >= right.least"}}
+                "partitions": partitions, "params": {"type": kind, "on": "left.total >= right.least"}}
 
     nodes = {"outer": join("outer") | {"having": "true"}, "exists": join("exists")}  # The stop replaces this clause.
     return {"application": "joined", "instance": "a", "operators": nodes,
@@ -56,9 +59,14 @@ def check_contents(job):
     assert forms.unread(job, "outer_right"), "no change waits in a repartition"
 
 
+def check_split(job):
+    counts = [forms.count_tasks(job, database) for database in ("outer/left", ".timers", "outer/scan")]
+    assert counts == [PARTITIONS, PARTITIONS, 1], f"rows and timers are not in all tasks, or the change is not in one: {counts}"
+
+
 def record(release):
     with release.job() as job:
-        create(job, make_topology(), 1)
+        create(job, make_topology(1), 1)
         feed(job, 0)
         job.run()
         feed(job, 1)
@@ -66,6 +74,12 @@ def record(release):
         job.call("export", "exported")
         check_contents(job)
         release.pack(job, "joined")
+        job.write(make_topology(PARTITIONS))
+        job.call("import", "exported", "--execute")
+        shutil.rmtree(job.folder / "exported")
+        job.call("export", "exported")
+        check_split(job)
+        release.pack(job, "divided")
 
 
 def recompute():
@@ -79,9 +93,19 @@ def recompute():
             "exists": [([order["city"], left, None], {"left": order, "right": left in lefts}) for left, order in orders.items()]}
 
 
+def go_on(way, job):
+    feed(job, 2)
+    finish(job, way)
+    for name, rows in recompute().items():
+        compare(f"{way}: {name}", [(json.loads(key), row) for key, row in final_rows(read(job, name)).items()], rows)
+
+
 def check(release):
     for way, job in release.continuations("joined"):
-        feed(job, 2)
-        finish(job, way)
-        for name, rows in recompute().items():
-            compare(f"{way}: {name}", [(json.loads(key), row) for key, row in final_rows(read(job, name)).items()], rows)
+        go_on(way, job)
+
+
+def check_divided(release):
+    """An import leaves the state in the changelogs, so all ways would begin alike."""
+    with release.job("divided") as job:
+        go_on("divided", job)
