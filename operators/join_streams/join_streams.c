@@ -71,7 +71,8 @@ struct join_streams {
     bool is_converted; /* The stores are known to have only tags of today's layouts. */
     const struct leat_continuations *continuations;
     const struct leat_record_limits *limits;
-    size_t step_size; /* A step ends when its pairs have this size. */
+    size_t step_size;     /* A step ends when its pairs have this size. */
+    int64_t subkey_steps; /* Patterns have taken so many in this step of a conversion. */
 };
 
 static void declare_ports(const struct join_streams *join, leat_context *ctx)
@@ -590,7 +591,8 @@ static leat_status save_conversion(const struct side *side, leat_context *ctx,
 }
 
 /* A record whose subkey fails can be in no pair. It is no longer in a topic from which it could
- * become a dead letter, so it stays, and a later expression may match it. */
+ * become a dead letter, so it stays, and a later expression may match it. Each record has the whole
+ * limit of pattern steps, as it would on arrival. */
 static leat_status convert_item(struct join_streams *join, leat_context *ctx, uint32_t input,
                                 const struct block_item *item)
 {
@@ -598,8 +600,13 @@ static leat_status convert_item(struct join_streams *join, leat_context *ctx, ui
     struct subkey subkey = {0};
     leat_record record;
     TRY(record_of(ctx, item, &record));
+    struct pattern_steps *steps = join->limits->pattern_steps(ctx);
+    int64_t used = steps->used;
+    steps->used = 0;
     leat_status status =
         subkeys->expression == NULL ? LEAT_OK : subkeys_compute(subkeys, ctx, &record, &subkey);
+    join->subkey_steps += steps->used;
+    steps->used = used;
     if (status == LEAT_ERR_RECORD) {
         leat_warn_once(ctx, "subkey",
                        "the subkey cannot be computed for a record that was already waiting, so "
@@ -629,6 +636,12 @@ static leat_status convert_single(struct join_streams *join, leat_context *ctx, 
     return convert_item(join, ctx, input, &item);
 }
 
+/* Returns whether a step that has converted `size` bytes must end. */
+static bool ends_conversion_step(const struct join_streams *join, leat_context *ctx, size_t size)
+{
+    return size >= join->step_size || join->subkey_steps > join->limits->pattern_steps(ctx)->limit;
+}
+
 /* LEAT_NOT_FOUND: all singles are converted. */
 static leat_status convert_singles(struct join_streams *join, leat_context *ctx, uint32_t input,
                                    struct conversion *conversion)
@@ -641,7 +654,7 @@ static leat_status convert_singles(struct join_streams *join, leat_context *ctx,
         status = leat_next(cursor, &place, &value);
         if (status == LEAT_OK) {
             conversion->next = joined_bytes(ctx, place, (leat_bytes){"", 0});
-            if (size >= join->step_size) {
+            if (ends_conversion_step(join, ctx, size)) {
                 break;
             }
             size += PAIR_OVERHEAD + place.size + value.size;
@@ -658,7 +671,8 @@ static leat_status convert_step(struct join_streams *join, leat_context *ctx, ui
     struct side *side = &join->sides[input];
     struct conversion conversion;
     TRY(find_conversion(side, ctx, &conversion));
-    for (size_t size = 0; size < join->step_size; size += BLOCK_SIZE) {
+    join->subkey_steps = 0;
+    for (size_t size = 0; !ends_conversion_step(join, ctx, size); size += BLOCK_SIZE) {
         uint64_t number = conversion.block_end;
         leat_status status = blocks_first(&side->blocks, ctx, &number);
         TRY(status == LEAT_NOT_FOUND ? LEAT_OK : status);

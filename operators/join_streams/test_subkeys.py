@@ -74,6 +74,13 @@ class Subkeys(harness.TestCase):
                 self.assertEqual(self.job.call("state", "scan", "join/left").stdout, "")
                 self.job.call("verify")
 
+    def test_each_waiting_record_has_its_own_pattern_steps(self):
+        self.begin(None)
+        self.write("CASE WHEN regexp_matches(repeat(text, 30), 'x+$') THEN 1 END")
+        self.send("right", [0], ms=100)
+        self.job.run("--set", "limits.pattern_steps=1000000")
+        self.assertCountEqual(self.pairs(), [(n, 0) for n in range(0, COUNT, 2)])
+
     def test_a_split_keeps_the_subkeys_and_their_conversion(self):
         self.begin("n % 3")
         self.write("n % 5")
