@@ -642,6 +642,14 @@ static bool ends_conversion_step(const struct join_streams *join, leat_context *
     return size >= join->step_size || join->subkey_steps > join->limits->pattern_steps(ctx)->limit;
 }
 
+/* If the step ends within a block, its other records become singles, which are converted later. */
+static leat_status convert_in_block(struct join_streams *join, leat_context *ctx, uint32_t input,
+                                    const struct block_item *item)
+{
+    return ends_conversion_step(join, ctx, 0) ? hold_single(join, ctx, input, item)
+                                              : convert_item(join, ctx, input, item);
+}
+
 /* LEAT_NOT_FOUND: all singles are converted. */
 static leat_status convert_singles(struct join_streams *join, leat_context *ctx, uint32_t input,
                                    struct conversion *conversion)
@@ -684,7 +692,7 @@ static leat_status convert_step(struct join_streams *join, leat_context *ctx, ui
             }
             break;
         }
-        TRY(unpack_block(join, ctx, input, number, join->opened_at, convert_item));
+        TRY(unpack_block(join, ctx, input, number, join->opened_at, convert_in_block));
     }
     return save_conversion(side, ctx, &conversion);
 }

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The records that wait in a join are stored again when its subkeys change, in steps that a crash or a split may part."""
 import json
+import re
 import subprocess
 import unittest
 
@@ -80,6 +81,18 @@ class Subkeys(harness.TestCase):
         self.send("right", [0], ms=100)
         self.job.run("--set", "limits.pattern_steps=1000000")
         self.assertCountEqual(self.pairs(), [(n, 0) for n in range(0, COUNT, 2)])
+
+    def test_costly_patterns_end_a_step_within_a_block(self):
+        self.write(None)
+        self.job.create_topics(partitions=1)
+        small = [{"key": None, "timestamp_ms": START, "value": {"shop": 0, "n": n, "text": "x" * 100}} for n in range(COUNT)]
+        self.job.produce("left", small)
+        self.job.run()
+        self.write("CASE WHEN regexp_matches(repeat(text, 10000), 'x+$') THEN n END")
+        self.job.produce("right", [small[0], small[-1]])
+        log = self.job.run("--set", "limits.pattern_steps=1000000", "--log-level", "debug")
+        self.assertCountEqual(self.pairs(), [(0, 0), (COUNT - 1, COUNT - 1)])
+        self.assertGreaterEqual(sum(map(int, re.findall(r"committed units=(\d+)", log))), COUNT // 6)
 
     def test_a_split_keeps_the_subkeys_and_their_conversion(self):
         self.begin("n % 3")
