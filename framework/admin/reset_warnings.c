@@ -182,6 +182,21 @@ static void warn_of_passed(struct reset *reset, const struct loss *loss, const c
     }
 }
 
+static void note_uncompared(struct reset *reset, const struct loss *loss)
+{
+    if (!loss->is_uncompared) {
+        return;
+    }
+    AUTO_FREE char *text = memory_format("topic %s cannot be compared now with what the job has "
+                                         "read, so a state may not be rebuilt in full",
+                                         loss->topic);
+    reset_warn(reset, "%s", text);
+    if (reset->loss.status == STATUS_OK) {
+        (void)error_set(&reset->loss, STATUS_FATAL, ERROR_TIMED_OUT,
+                        "%s. Try again, or add --accept-loss. Nothing was reset.", text);
+    }
+}
+
 static void warn_of_source(struct reset *reset, size_t first, size_t after, bool without_offsets)
 {
     const struct position *position = &reset->positions.items[first];
@@ -201,13 +216,7 @@ static void warn_of_source(struct reset *reset, size_t first, size_t after, bool
     if (has_leftovers) {
         note_gone(reset, &loss, "state", "an earlier file");
     }
-    if (loss.is_uncompared && reset->loss.status == STATUS_OK) {
-        (void)error_set(
-            &reset->loss, STATUS_FATAL, ERROR_TIMED_OUT,
-            "topic %s cannot be compared now with what the job has read, so a state may "
-            "not be rebuilt in full. Try again, or add --accept-loss. Nothing was reset.",
-            loss.topic);
-    }
+    note_uncompared(reset, &loss);
     warn_of_passed(reset, &loss, position->node, use);
     if (reset->moves[first].compacted && use.state_node != NULL &&
         loss.read > loss.gone + loss.passed) {

@@ -378,8 +378,8 @@ static bool fails_again(struct task *task, const struct failed_timer *failed_tim
    makes them due, so the event time is set to 1 ms before the timer is due. Removals set
    no sort key, because no key may depend on when they run.
 
-   A timer that the node's lower bound fires early keeps the sort key that it would have had. With
-   an earlier one, its results would look dated later, and the next sorter would take a lead. */
+   A timer before the node's lower bound does not wait for the extra grace, but its sort key has it.
+   Otherwise its results would look dated later, and the next sorter would take a lead. */
 static void move_to_timer(const struct due *due, const leat_timer *timer)
 {
     struct instance *instance = due->instance;
