@@ -16,7 +16,7 @@ import draw_nodes
 import draw_plugins
 import draw_sql
 from draw_nodes import Flow
-from oracle import Oracle, feeds_of, needs_keys
+from oracle import Oracle, expected, feeds_of, needs_keys
 from oracle_deletions import OpenPlace
 from results import Undetermined
 
@@ -298,6 +298,17 @@ def prune(job, names):
     return {"topology": kept, "records": {name: job["records"][name] for name in kept["sources"]}}
 
 
+def is_spoilt_by_guards(job):
+    """The guards of `prune` leave records out after the nodes were drawn, so the job may no longer have a single result."""
+    if not any("x-where" in node for node in job["topology"]["operators"].values()):
+        return False
+    try:
+        expected(job)
+    except Undetermined:
+        return True
+    return False
+
+
 def draw_job(seed, drawing_class=Drawing):
     drawing = drawing_class(seed)
     count, names = drawing.random.choice(drawing.NODE_COUNTS), []
@@ -306,4 +317,5 @@ def draw_job(seed, drawing_class=Drawing):
     job = prune(drawing.job, names)
     read = {feed for section in ("repartitions", "operators") for node in job["topology"][section].values()
             for feed in feeds_of(node)}
-    return prune(job, [name for name in names if name not in read or drawing.chance(0.2)])
+    job = prune(job, [name for name in names if name not in read or drawing.chance(0.2)])
+    return draw_job(f"{seed} again", drawing_class) if is_spoilt_by_guards(job) else job

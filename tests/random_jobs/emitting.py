@@ -9,6 +9,7 @@ from dataclasses import replace
 import draw_nodes
 import harness
 import ways
+from data import START_MS
 from draw import Drawing, SwarmDrawing, draw_job
 from oracle_aggregate import SLIDING_FAILURE
 from results import Table
@@ -19,10 +20,12 @@ LAST_KEYS = [f"last{number}" for number in range(24)]  # Each partition gets one
 
 
 def expiring_table(drawing):
-    """Totals with `ttl`, as a table. All partitions end at one time, "x-end", which decides the keys that are left."""
+    """Totals with `ttl`, as a table. All partitions end at one time, "x-end", which decides the keys that are left.
+
+    No other source goes on after it, since a join would rightly wait for the keys that may still expire."""
     keyed = drawing.chance(0.4)
     records = drawing.data.stream(keyed)
-    end_ms = records[-1]["arrival"] + drawing.data.duration_ms(1, 2, 5)
+    end_ms = START_MS + drawing.data.span * drawing.data.unit_ms + drawing.data.duration_ms(1, 2, 5)
     last = {"value": drawing.data.value(end_ms), "timestamp_ms": end_ms, "arrival": end_ms}
     records += [last | {"key": key} for key in LAST_KEYS] if keyed else [last | {"key": "last", "slot": n} for n in range(4)]
     flow = drawing.source(records, placement="hashed" if keyed else "scattered", in_time_order=True)

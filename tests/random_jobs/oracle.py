@@ -49,7 +49,7 @@ def sql_keyed(params, records):
                 after = evaluate(params["state"], record, state=state)
             except sqlite3.Error:
                 after = FAILED
-            if after is FAILED or (after is None and not means_null(params["state"], record)):
+            if after is FAILED or (after is None and state is not None and not means_null(params["state"], record)):
                 results.append(FAILED)
                 continue
             before, state = state, after
