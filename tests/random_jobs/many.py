@@ -5,6 +5,7 @@ import random
 
 import draw_nodes
 import draw_sql
+import harness
 import ways
 from backups import BackupJudge, BackupTrial
 from data import START_MS
@@ -105,6 +106,11 @@ def draw_way(job, seed):
 
 class ManyJudge(Judge):
     """Each job also runs with a split, or with an export in the midst of its work. A way with "merges" holds totals back."""
+
+    def __init__(self, kafka=None):
+        super().__init__(kafka)
+        # A join of a join's results with themselves may take half a minute of CPU time, while many jobs share a core.
+        harness.HANG_SECONDS = 600
 
     def try_way(self, job, way):
         self.trial_class = BackupTrial if "backup" in way else EmitTrial if "merges" in way else GrowingTrial
