@@ -23,7 +23,8 @@ def plainer_ways(job, way):
     if way in (ways.TEST, ways.TRY):
         return
     rounds = way["rounds"]
-    candidates = [ways.backlog(1), ways.backlog(way["partitions"])]
+    faults = {"faults": way["faults"]} if "faults" in way else {}
+    candidates = [ways.backlog(1) | faults, ways.backlog(way["partitions"]) | faults]
     candidates += [way | {"rounds": [round_ | {name: plain} for round_ in rounds]}
                    for name, plain in (("disturbances", []), ("live", []), ("workers", 1))]
     candidates += [way | {"rounds": rounds[:i] + rounds[i + 1:]} for i in range(len(rounds) - 1)]

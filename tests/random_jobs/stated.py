@@ -27,13 +27,24 @@ def gives_rows(topology, feed):
     return node["use"] in ("join_tables", "join_many") or (node["use"] == "sql" and is_table_node(node))
 
 
+def leaves_out(topology, name):
+    return zlib.crc32(f"{name} {len(topology['operators'])}".encode()) % 2
+
+
+def asks_for_table(topology, name):
+    """An aggregate that leaves out `table` relies on its input for it."""
+    node = topology["operators"][name]
+    if node["use"] == "aggregate":
+        return is_table_node(node) and not (leaves_out(topology, name) and table_is_implied(topology, name, node))
+    return node["use"] in ("join_tables", "join_many")
+
+
 def table_is_implied(topology, name, node):
     if node["use"] == "aggregate":
         return gives_rows(topology, node["from"]) and re.search(r"(count|sum)\(", str(node["params"].get("columns")))
-    readers = (other for other in topology["operators"].values() if name in feeds_of(other))
-    return gives_rows(topology, node["from"]) or (isinstance(node["from"], str) and any(
-        other["use"] in ("join_tables", "join_many") or (other["use"] == "aggregate" and is_table_node(other))
-        for other in readers))
+    readers = (reader for reader, other in topology["operators"].items() if name in feeds_of(other))
+    return gives_rows(topology, node["from"]) or (
+        isinstance(node["from"], str) and any(asks_for_table(topology, reader) for reader in readers))
 
 
 def sets_key(topology, feed):
@@ -75,6 +86,5 @@ def operators(topology):
     for name, node in topology["operators"].items():
         if lacks_history(topology, node):
             node = node | {"params": node["params"] | {"history": "0ms"}}
-        leaves_out = zlib.crc32(f"{name} {len(topology['operators'])}".encode()) % 2
-        found |= left_to_the_plan(topology, name, node) if leaves_out else {name: node}
+        found |= left_to_the_plan(topology, name, node) if leaves_out(topology, name) else {name: node}
     return found
