@@ -44,6 +44,14 @@ static inline bool meets_fault(leat_bytes key, int64_t time_ms)
     abort();
 }
 
+/** Call it first in a callback that crashes even after one of its results has failed. Leat then
+ *  fails that callback without running it, so the error must come before the results too. */
+static inline bool fails_at_once(leat_bytes key, int64_t time_ms)
+{
+    const char *how = getenv("RANDOM_FAULTS");
+    return how != NULL && how[0] == 'e' && meets_fault(key, time_ms);
+}
+
 /** Call it last, so that there is something to undo. Returns the status of the callback. */
 static inline leat_status finish_call(leat_context *ctx, leat_status status, leat_bytes key,
                                       int64_t time_ms)

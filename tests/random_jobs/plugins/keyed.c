@@ -288,6 +288,9 @@ static void report(struct call *call, const char *cause)
 static leat_status keyed_process(leat_context *ctx, void *state, const leat_record *record)
 {
     struct call call = {ctx, leat_self(ctx), state, record->timestamp_ms, .may_set_timers = true};
+    if (fails_at_once(leat_key(ctx), record->timestamp_ms)) {
+        return leat_fail(ctx, LEAT_ERR_RECORD, "a drawn fault");
+    }
     leat_json_field field = {.name = call.settings->field};
     if (record->value.data != NULL && leat_json_read(ctx, record->value, &field, 1) != LEAT_OK) {
         leat_reject(ctx, "the value is not an object");
@@ -308,6 +311,9 @@ static leat_status keyed_process(leat_context *ctx, void *state, const leat_reco
 static leat_status keyed_timer(leat_context *ctx, void *state, const leat_timer *timer)
 {
     struct call call = {ctx, leat_self(ctx), state, .time_ms = timer->time_ms};
+    if (fails_at_once(leat_key(ctx), -timer->time_ms - timer->id)) {
+        return leat_fail(ctx, LEAT_ERR_RECORD, "a drawn fault");
+    }
     call.may_set_timers = call.state->fuel > 0;
     if (call.may_set_timers) {
         call.state->fuel--;
