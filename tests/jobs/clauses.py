@@ -86,6 +86,23 @@ class MissingKeys(Job):
             self.send({"n": 1})
             self.assertEqual("the key is null" in self.job.run(code=code), code == 1)
 
+    def test_where_is_advised_for_a_record_that_waits_only_upstream(self):
+        before = {"use": "distinct", "from": "a", "by": "n", "order": "1s"}
+        node = {"use": "distinct", "from": "before", "by": "id"}
+        self.write(node, {"before": before})
+        self.send({"n": 1})
+        self.assertIn('leave such records out with "where"', self.job.run("--close-windows", code=1))
+        self.write(node | {"where": "id IS NOT NULL"}, {"before": before})
+        self.job.run("--close-windows")
+
+    def test_where_is_not_advised_for_a_result_of_a_timer_that_waits_at_the_join(self):
+        totals = COUNT | {"params": {"window": "tumbling", "size": "10ms"}}
+        join = {"use": "join_streams", "from": pair("totals", "totals"), "params": {"after": "1s"}, "order": "1s"}
+        self.write(join, {"totals": totals})
+        self.job.create_topics(partitions=1)
+        self.job.produce("a", [{"key": "", "value": {}, "timestamp_ms": 1}])
+        self.assertIn('this one has passed "where" already', self.job.run("--close-windows", code=1))
+
 
 class Results(Job):
     def case(self, node, *steps, others=None, **more):

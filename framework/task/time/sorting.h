@@ -49,6 +49,9 @@ void task_drain_sorter(struct instance *instance);
 const leat_record *task_released_record(const struct task *task);
 /** Returns that record's number among those that were packed into one Kafka record, or 0. */
 uint32_t task_released_number(const struct task *task);
+/** Returns whether the record that has failed was released or resumed by the node that has failed.
+ *  A timer may have made that record. */
+bool task_failed_after_waiting(const struct task *task);
 
 /* ---- For task/ only ---- */
 
