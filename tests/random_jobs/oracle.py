@@ -158,7 +158,7 @@ def needs_keys(node):
     return node["use"] in ("distinct", "sql_keyed", "keyed", "keyed_pair") or node.get("x-python") == "timed.py"
 
 
-def regrouped(record, by, on_join):
+def regrouped(record, by, on_join, quotes_null=True):
     if by == "key":
         return record
     if isinstance(by, list):
@@ -166,7 +166,7 @@ def regrouped(record, by, on_join):
         items = [int(item) if isinstance(item, float) and item.is_integer() else item for item in items]
         return record._replace(key=None if on_join and None in items else key_text(items))
     key = key_text(evaluate(by, record))
-    return record._replace(key=key if on_join else {None: "null", "null": '"null"'}.get(key, key))
+    return record._replace(key=key if on_join else {None: "null", "null": '"null"' if quotes_null else key}.get(key, key))
 
 
 def after_clauses(node, result):
@@ -233,7 +233,7 @@ class Oracle:
             records = [record for record in records if regrouped(record, by, True).key is not None]
         if node["use"] == "join_many":
             return [(regrouped(record, by, True).key, record) for record in records]
-        return [regrouped(record, by, side is not None) for record in records] if by else records
+        return [regrouped(record, by, side is not None, not needs_keys(node)) for record in records] if by else records
 
     def without_failures(self, node, records, where, by):
         """A record whose `by` fails leaves the row of its key as it was."""
