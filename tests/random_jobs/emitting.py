@@ -22,15 +22,17 @@ LAST_KEYS = [f"last{number}" for number in range(24)]  # Each partition gets one
 def expiring_table(drawing):
     """Totals with `ttl`, as a table. All partitions end at one time, "x-end", which decides the keys that are left.
 
-    No other source goes on after it, since a join would rightly wait for the keys that may still expire."""
+    If other sources go on after it, a join waits for the keys that may still expire, so the job needs `--close-windows`."""
     keyed = drawing.chance(0.4)
     records = drawing.data.stream(keyed)
-    end_ms = START_MS + drawing.data.span * drawing.data.unit_ms + drawing.data.duration_ms(1, 2, 5)
+    ends_last = drawing.chance(0.5)
+    others_end_ms = START_MS + drawing.data.span * drawing.data.unit_ms
+    end_ms = (others_end_ms if ends_last else records[-1]["arrival"]) + drawing.data.duration_ms(1, 2, 5)
     last = {"value": drawing.data.value(end_ms), "timestamp_ms": end_ms, "arrival": end_ms}
     records += [last | {"key": key} for key in LAST_KEYS] if keyed else [last | {"key": "last", "slot": n} for n in range(4)]
     flow = drawing.source(records, placement="hashed" if keyed else "scattered", in_time_order=True)
     node, flow = draw_nodes.keyed_node(drawing, "aggregate", flow, {"ttl": draw_nodes.ms(drawing.data.duration_ms(8, 20, 40))})
-    node["x-end"] = end_ms
+    node |= {"x-end": end_ms} | ({} if ends_last else {"x-closes": True})
     if drawing.chance(0.2):
         node["params"]["columns"] = [draw_nodes.rank_column(drawing, flow, "row_number")]
         return node, replace(flow, fields={"ranked": "integer", "rank": "integer"}, is_table=True, placement="together")
