@@ -47,8 +47,19 @@ app.kubernetes.io/component: instance
 - broker.kind=kafka
 {{- end }}
 
+{{/* Whoever may read pods or ConfigMaps could read these values. A password is a quoted text after its name, or part of an address. */}}
+{{- define "leat.refusePasswords" -}}
+{{- $password := `(?i)password["']?\s*[:=]\s*["'][^"'$]|[ ?&]password=\w|://[^/@\s"']*:[^/@\s"'$][^/@\s"']*@` -}}
+{{- range $place, $text := dict "job.text" .Values.job.text "job.set" (toJson .Values.job.set) "env" (toJson .Values.env) -}}
+{{- if regexMatch $password $text -}}
+{{- fail (printf "`%s` has a password. Put it into a Secret, list that in `envSecrets`, and write {\"env\": \"KEY\"} in its place." $place) -}}
+{{- end -}}
+{{- end -}}
+{{- end }}
+
 {{/* What the pods of the instances and of the backup share. It ends with the list of volumes, so a pod can add one. */}}
 {{- define "leat.pod" -}}
+{{- include "leat.refusePasswords" . -}}
 {{- with .Values.serviceAccount -}}
 serviceAccountName: {{ toJson . }}
 {{ end -}}

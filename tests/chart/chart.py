@@ -227,6 +227,22 @@ class Chart(harness.TestCase):
             self.assertIn(message, self.install({"image": "leat", **values}, code=1))
         self.assertIn("Choose a release name", self.install({"image": "leat"}, name="a" * 46, code=1))
 
+    def test_a_password_in_the_values_is_refused(self):
+        def text(password):
+            return json.dumps({"broker": {"properties": {"sasl.password": password}}}, indent=1)
+
+        for place, values in [("job.text", {"job": {"text": text("hunter2")}}),
+                              ("job.text", {"job": {"text": "SET broker.properties.sasl.password = 'hunter2';"}}),
+                              ("job.set", {"job": {"set": {"sinks.out.params.password": "hunter2"}}}),
+                              ("job.set", {"job": {"set": {"sinks.out.params.url": "postgresql://ann:hunter2@db/shop"}}}),
+                              ("env", {"env": {"DATABASE": "host=db password=hunter2"}}),
+                              ("env", {"env": {"KAFKA_PASSWORD": "hunter2"}})]:
+            said = self.install({"image": "leat", **values}, code=1)
+            self.assertIn(f"`{place}` has a password", said)
+            self.assertNotIn("hunter2", said)
+        self.install({"image": "leat", "env": {"PASSWORD_FILE": "/etc/leat-secrets/db/password", "URL": "redis://ann@db:6379"},
+                      "job": {"text": text({"env": "KEY"}) + text("${KEY}"), "set": {"a.password": {"file": "a"}}}})
+
 
 if __name__ == "__main__":
     unittest.main()
