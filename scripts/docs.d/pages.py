@@ -96,7 +96,7 @@ def part_of_index(title: str, text: str) -> Menu:
 
 
 def menu() -> Menu:
-    """Follows the parts of docs/README.md, and the lists of operators, sinks and examples."""
+    """Follows the parts of docs/README.md, and the lists of operators, sinks, examples and internals."""
     parts: dict[str, Menu] = {"Home": [{"Overview": "README.md"}, "docs/README.md", "CHANGELOG.md", "SECURITY.md"]}
     for title, text in re.findall(r"^## (\w+)\n(.*?)(?=^## |\Z)", read("docs/README.md"), re.M | re.S):
         parts[title] = part_of_index(title, text)
@@ -104,5 +104,6 @@ def menu() -> Menu:
     parts["Sinks"] = [*listed_in("docs/reference/database-sinks.md", r"operators/outlets/.*"), "operators/http_base/README.md"]
     parts["C API"] = [f"include/leat/{header.name}.md" for header in sorted(ROOT.glob("include/leat/*"))]
     parts["Examples"] = ["examples/README.md", *listed_in("examples/README.md", r"examples/\w+/README.md")]
-    parts["Internals"] = [*parts.pop("Internals"), "CONTRIBUTING.md", "bench/README.md"]
+    internals = listed_in("docs/internals/README.md", r"docs/internals/.*")
+    parts["Internals"] = [*parts.pop("Internals"), *internals, "CONTRIBUTING.md", "bench/README.md"]
     return [{title: pages} for title, pages in parts.items()]

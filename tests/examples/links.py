@@ -73,8 +73,11 @@ def main():
                 errors.append(f"{file}: there is no {target}")
             elif anchor and anchor not in anchors(target):
                 errors.append(f"{file}: {target} has no heading for #{anchor}")
-    listed = {target for target, _ in found[ROOT / "docs/README.md"]}
-    errors += [f"docs/README.md does not list {page}" for page in ROOT.glob("docs/*/*.md") if page not in listed]
+    internals = ROOT / "docs/internals/README.md"
+    for page in ROOT.glob("docs/*/*.md"):
+        index = internals if page.parent == internals.parent and page != internals else ROOT / "docs/README.md"
+        if page not in {target for target, _ in found[index]}:
+            errors.append(f"{index} does not list {page}")
     if errors:
         sys.exit("\n".join(errors))
     print(f"{sum(map(len, found.values()))} references lead somewhere")
