@@ -470,22 +470,13 @@ topology consume {work}/etc/orders.json totals --count 3 --format key-value | gr
 
 
 def check_upgrading(work, binary):
-    """The sections behind "The example" begin where that ends."""
-    example, begin = work / "hello_operator", work / "begin"
-    shutil.copytree(ROOT / "examples" / "hello_operator", example)
+    """The part on an operator's own stores goes on where the README of hello_operator ends."""
+    example = shutil.copytree(ROOT / "examples" / "hello_operator", work / "hello_operator")
     follow((example / "README.md").read_text(encoding="utf-8"), example, binary)
     page = (ROOT / "docs" / "extend" / "upgrading-operators.md").read_text(encoding="utf-8")
-    _, keyed, _, *sections = page.split("\n## ")
+    keyed, own_stores = page.split("\n## An operator with its own stores\n")
     follow(keyed, work, binary)
-    assert [section.split("\n")[0] for section in sections] == [
-        "The example", "Read both layouts", "A new store", "A new format number"]
-    for section in sections:
-        if begin.exists():
-            shutil.rmtree(example)
-            shutil.copytree(begin, example)
-        follow(section, example, binary)
-        if not begin.exists():
-            shutil.copytree(example, begin)
+    follow(own_stores, example, binary)
 
 
 def main():
