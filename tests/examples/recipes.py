@@ -8,7 +8,6 @@ operation means; none was copied from a run. A row without a case fails, and so 
 import concurrent.futures
 import contextlib
 import dataclasses
-import json
 import re
 import sqlite3
 import sys
@@ -16,7 +15,6 @@ import sys
 from harness import BUILD, ROOT, Job, out, text_of, to
 
 PAGE = (ROOT / "docs" / "guides" / "from-kafka-streams.md").read_text(encoding="utf-8")
-SHOWN = json.loads(re.search(r"^```json recipes\.json\n(.*?)^```", PAGE, re.S | re.M)[1])["operators"]
 
 
 @dataclasses.dataclass
@@ -41,10 +39,6 @@ def sql(source, columns, rest=""):
 
 def keyed(operator, **keys):
     return {"out": {**operator, **keys}}
-
-
-def shown(*names):
-    return {name: SHOWN[name] for name in names}
 
 
 def regroup(source, name="grouped", **keys):
@@ -162,7 +156,8 @@ CASES = [
          [to("a", "k", N1, 1), to("a", "k", N2, 10), to("a", "k", N5, 11), out("k", N2), to("a", "j", N1, 21), out("k", N5)]),
     Case("`HAVING`", "`having`", keyed(node("aggregate", "a", window="tumbling", size="10ms"), having="count > 1"),
          [*clicks(1, 11, 12, 20), out("k", window(10, 20, 2))]),
-    Case("`HAVING`", "[`busy`]", shown("busy"),
+    Case("`HAVING`", "[is deleted]",
+         {"busy": {**node("aggregate", "visits", columns=["avg(seconds) AS seconds"]), "having": "seconds > 10"}},
          [to("visits", "k", {"seconds": 2}), to("visits", "k", {"seconds": 22}), out("k", {"seconds": 12}, "busy"),
           to("visits", "k", {"seconds": 0}), out("k", None, "busy"), to("visits", "k", {"seconds": 0})]),
     Case("`WITHIN`", "[`join_streams`]", {"out": node("join_streams", BOTH, before="10ms", after="10ms")},
@@ -179,12 +174,14 @@ CASES = [
           to("b", "k", None), out("k", None)]),
     Case("by a foreign key", '"partition": "all"', {"out": node("join_tables", {"left": "a", "right": "grouped"}, key="shop")},
          [*SALES, to("b", "odd", N5), *SHOP_ROWS, *SALES_WITH_SHOP], regroup("b", partition="all"), partitions=3),
-    Case("`filter` of a `KTable`", "[`open`]", shown("open"),
+    Case("`filter` of a `KTable`", "deletes a row that no longer passes",
+         {"open": {**sql("orders", "*", "WHERE status = 'open'"), "table": True}},
          [to("orders", "k", OPEN), out("k", OPEN, "open"), to("orders", "k", CLOSED), out("k", None, "open"),
           to("orders", "k", OPEN), out("k", OPEN, "open"), to("orders", "k", None), out("k", None, "open")]),
     Case("`mapValues` of a `KTable`", '`sql` with `"table": true`', keyed(sql("a", "n + 1 AS n"), table=True),
          [to("a", "k", N1), out("k", N2), to("a", "k", None), out("k", None)]),
-    Case("`groupBy` of a `KTable`", "[`regions`]", shown("regions"),
+    Case("`groupBy` of a `KTable`", '`aggregate` with `"table": true` and `by`',
+         {"regions": {**node("aggregate", "orders", columns=["count(*) AS orders"]), "table": True, "by": "region"}},
          [to("orders", "k", {"region": "north"}), out("north", {"orders": 1}, "regions"),
           to("orders", "k", {"region": "north", "n": 1}), out("north", {"orders": 1}, "regions"),
           to("orders", "k", {"region": "south"}), out("north", None, "regions"), out("south", {"orders": 1}, "regions"),
