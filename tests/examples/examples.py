@@ -459,9 +459,9 @@ esac 2> /dev/null"""}
     page, end = here(page).split("## Delete an application")
     try:
         follow(page, work, binary)
-        # Moved, saved, and begun anew, which gave all results once more: the total is right.
+        # The job was moved, and its state replaced by a saved copy: the total is right.
         run_shell(f"""echo '{{"customer":"ann","amount":7}}' | topology produce {work}/etc/orders.json orders
-topology consume {work}/etc/orders.json totals --count 3 --format key-value | grep '"total":12'""", work, binary)
+topology consume {work}/etc/orders.json totals --count 2 --format key-value | grep '"total":12'""", work, binary)
     finally:
         run_shell("systemctl stop leat@orders", work, binary)
     run_shell("systemctl start leat@orders", work, binary)
