@@ -68,6 +68,7 @@ struct join_streams {
     struct matching matching;
     struct expressions *on; /* It is NULL without that parameter. */
     bool on_bounds_only;
+    bool stops_at_failure;
     bool is_converted; /* The stores are known to have only tags of today's layouts. */
     const struct leat_continuations *continuations;
     const struct leat_record_limits *limits;
@@ -328,6 +329,7 @@ static leat_status streams_init(leat_context *ctx, void **self)
     }
     join->continuations = continuations;
     join->limits = limits;
+    join->stops_at_failure = leat_stops_at_failure(ctx);
     join->step_size = continuations->declare(ctx, streams_resume);
     join->grace = joined_duration(ctx, "grace");
     join->opened_at = leat_stream_time(ctx) < 0 ? 0 : leat_stream_time(ctx);
@@ -590,9 +592,27 @@ static leat_status save_conversion(const struct side *side, leat_context *ctx,
                     joined_bytes(ctx, (leat_bytes){head, sizeof head}, conversion->next));
 }
 
-/* A record whose subkey fails can be in no pair. It is no longer in a topic from which it could
- * become a dead letter, so it stays, and a later expression may match it. Each record has the whole
- * limit of pattern steps, as it would on arrival. */
+/* A record whose subkey fails can be in no pair. If the job goes on after failures, it stays, and a
+ * later expression may match it. It is no longer in a topic from which it could become a dead letter. */
+static leat_status report_failed_subkey(const struct join_streams *join, leat_context *ctx,
+                                        uint32_t input, const leat_record *record)
+{
+    if (!join->stops_at_failure) {
+        leat_warn_once(ctx, "subkey",
+                       "the subkey cannot be computed for a record that was already waiting, so "
+                       "that record finds no further partner");
+        return LEAT_OK;
+    }
+    return leat_fail(
+        ctx, LEAT_ERR_FATAL,
+        "%s cannot be computed for the %s record of time %lld, which was already "
+        "waiting; nothing is lost, so take the change back, or let the expression give "
+        "NULL for such a record, as TRY_CAST does",
+        leat_words_either(ctx, "the new subkey", "an equality of WHERE"),
+        input == 0 ? "left" : "right", (long long)record->timestamp_ms);
+}
+
+/* Each record has the whole limit of pattern steps, as it would on arrival. */
 static leat_status convert_item(struct join_streams *join, leat_context *ctx, uint32_t input,
                                 const struct block_item *item)
 {
@@ -608,10 +628,7 @@ static leat_status convert_item(struct join_streams *join, leat_context *ctx, ui
     join->subkey_steps += steps->used;
     steps->used = used;
     if (status == LEAT_ERR_RECORD) {
-        leat_warn_once(ctx, "subkey",
-                       "the subkey cannot be computed for a record that was already waiting, so "
-                       "that record finds no further partner");
-        status = LEAT_OK;
+        status = report_failed_subkey(join, ctx, input, &record);
     }
     struct block_item converted = *item;
     converted.tag = subkey.tag;

@@ -462,21 +462,11 @@ Test(join_streams, compares_subkeys_whose_hashes_are_equal)
     leat_driver_destroy(driver);
 }
 
-Test(join_streams, keeps_a_waiting_record_whose_new_subkey_fails)
+Test(join_streams, fails_a_record_whose_subkey_fails)
 {
-    leat_driver *driver = open_driver(PARAMS("after", "1s"));
-    send_at(driver, "left", 1, "k", "{\"a\":\"x\"}");
-    cr_assert_eq(
-        leat_driver_replace(driver, leat_operator_entry(),
-                            PARAMS("after", "1s", "left_subkey", "a::int", "right_subkey", "b")),
-        LEAT_OK);
-    send_at(driver, "right", 2, "k", "{\"b\":1}");
-    expect_warning(driver, "subkey", "finds no further partner");
+    leat_driver *driver =
+        open_driver(PARAMS("after", "1s", "left_subkey", "a::int", "right_subkey", "b"));
     expect_bad(driver, "left", 2, "k", "{\"a\":\"y\"}", "left_subkey");
-    cr_assert_eq(leat_driver_replace(driver, leat_operator_entry(), PARAMS("after", "1s")),
-                 LEAT_OK);
-    send_at(driver, "right", 3, "k", "2");
-    expect_at(driver, 3, "k", "{\"left\":{\"a\":\"x\"},\"right\":2}");
     leat_driver_destroy(driver);
 }
 

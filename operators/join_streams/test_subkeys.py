@@ -37,9 +37,10 @@ class Subkeys(harness.TestCase):
     def pairs(self):
         return [(pair["l"], pair["r"]) for pair in (json.loads(record["value"]) for record in self.job.consume("out"))]
 
-    def kill_in_conversion(self):
+    def kill_in_conversion(self, *options):
         """A run converts one block or single for each commit. The kill may come at any later point."""
-        run = self.job.start("run", "--until-end", "--log-level", "debug", *IN_STEPS, stderr=subprocess.PIPE, text=True)
+        run = self.job.start("run", "--until-end", "--log-level", "debug", *IN_STEPS, *options,
+                             stderr=subprocess.PIPE, text=True)
         lines = (line for line in run.stderr if "committed units" in line)
         for _ in range(3):
             next(lines, None)
@@ -93,6 +94,40 @@ class Subkeys(harness.TestCase):
         log = self.job.run("--set", "limits.pattern_steps=1000000", "--log-level", "debug")
         self.assertCountEqual(self.pairs(), [(0, 0), (COUNT - 1, COUNT - 1)])
         self.assertGreaterEqual(sum(map(int, re.findall(r"committed units=(\d+)", log))), COUNT // 6)
+
+    def test_a_kill_after_a_step_within_a_block_loses_no_pair(self):
+        self.write(None)
+        self.job.create_topics(partitions=1)
+        small = [{"key": None, "timestamp_ms": START, "value": {"shop": 0, "n": n, "text": "x" * 100}} for n in range(COUNT)]
+        self.job.produce("left", small)
+        self.job.run()
+        self.write("CASE WHEN regexp_matches(repeat(text, 10000), 'x+$') THEN n % 2 END")
+        self.job.produce("right", small[:2])
+        self.kill_in_conversion("--set", "limits.pattern_steps=1000000")
+        self.job.run()
+        self.assertCountEqual(self.pairs(), [(n, n % 2) for n in range(COUNT)])
+
+    def test_a_waiting_record_whose_new_subkey_fails_stops_the_run(self):
+        self.begin(None)
+        self.write("CAST(iif(n = 36, 'x', '1') AS INTEGER)")
+        self.send("right", [0], ms=100)
+        self.assertIn(f"the left record of time {START + 36}, which was already waiting", self.job.run(*IN_STEPS, code=1))
+        self.write("TRY_CAST(iif(n = 36, 'x', '1') AS INTEGER)")
+        self.job.run()
+        self.write(None)
+        self.send("right", [2], ms=100)
+        self.job.run()
+        self.assertCountEqual(self.pairs(), [(n, r) for n in range(0, COUNT, 2) for r in (0, 2) if (n, r) != (36, 0)])
+
+    def test_such_a_record_stays_if_the_node_skips_failures(self):
+        self.begin(None)
+        self.write("CAST(iif(n = 36, 'x', '1') AS INTEGER)", on_error="skip")
+        self.send("right", [0], ms=100)
+        self.assertIn("finds no further partner", self.job.run())
+        self.write(None)
+        self.send("right", [2], ms=100)
+        self.job.run()
+        self.assertCountEqual(self.pairs(), [(n, r) for n in range(0, COUNT, 2) for r in (0, 2) if (n, r) != (36, 0)])
 
     def test_a_split_keeps_the_subkeys_and_their_conversion(self):
         self.begin("n % 3")
