@@ -477,9 +477,9 @@ static void give_up(struct log_probe *probe)
     struct log_note *note = probe->note;
     if (!note->overdue) {
         log_warn("consumer",
-                 "topic %s partition %" PRId32 " is read on from offset %" PRId64 ", although the "
-                 "broker did not tell in time whether its log is still the same; that is asked "
-                 "again later",
+                 "the broker did not tell in time whether the log of topic %s partition %" PRId32
+                 " is still the one of offset %" PRId64 "; a running job reads on, and asks again "
+                 "later",
                  probe->topic, probe->partition, probe->position);
         note->checked = note->last;
     }
