@@ -225,6 +225,13 @@ static void run_to_end(struct scenario *scenario)
     }
 }
 
+/* A slow callback outlasts its transaction, so it runs twice. */
+static int64_t slow_callbacks_ms(const struct scenario *scenario)
+{
+    int64_t count = scenario->slow_records ? scenario->records / CHAIN_SLOW_EVERY + 1 : 0;
+    return count * 2 * CHAIN_SLOW_MS;
+}
+
 static void run_phases(struct scenario *scenario, struct verdict *verdict)
 {
     struct world *world = scenario->world;
@@ -244,11 +251,12 @@ static void run_phases(struct scenario *scenario, struct verdict *verdict)
     if (scenario->outlets && world_run(world, HEAL_MS, scenario_processed)) {
         sim_outlet_go_back(); /* now that nobody has anything to write */
     }
-    if (!world_run(world, HEAL_MS, scenario_processed)) {
+    int64_t limit_ms = HEAL_MS + slow_callbacks_ms(scenario);
+    if (!world_run(world, limit_ms, scenario_processed)) {
         scenario_fail(scenario,
                       "no progress: %d of %d records fed, not all processed %d s after everything "
                       "healed",
-                      (int)scenario->fed, (int)scenario->records, HEAL_MS / 1000);
+                      (int)scenario->fed, (int)scenario->records, (int)(limit_ms / 1000));
     }
     verdict->heal_ms = (sim_now_us(world->sim) - healed_us) / 1000;
     if (scenario->topology == TOPOLOGY_TIMERS) {

@@ -231,7 +231,7 @@ void scenario_free_program(struct process *process)
 static const char *choose_mark(struct scenario *scenario)
 {
     struct sim *sim = scenario->world->sim;
-    if (scenario->slow_records && scenario->fed % 200 == 100) {
+    if (scenario->slow_records && scenario->fed % CHAIN_SLOW_EVERY == CHAIN_SLOW_EVERY / 2) {
         return "&";
     }
     if (!scenario->bad_records || !sim_chance(sim, 800)) {

@@ -125,9 +125,10 @@ static void feed_one(struct scenario *scenario, int32_t topic, int32_t partition
     char value[32];
     snprintf(key, sizeof key, "k%d/%d", key_number, key_number % 3);
     snprintf(value, sizeof value, "%d-%06d%s", (int)partition, (int)scenario->fed,
-             scenario->slow_records && scenario->fed % 200 == 100 ? "&"
-             : scenario->bad_records && sim_chance(sim, 800)      ? "!"
-                                                                  : "");
+             scenario->slow_records && scenario->fed % CHAIN_SLOW_EVERY == CHAIN_SLOW_EVERY / 2
+                 ? "&"
+             : scenario->bad_records && sim_chance(sim, 800) ? "!"
+                                                             : "");
     const char *name = topic == 0 ? "in" : "in2";
     struct sim_cluster *cluster = scenario->world->cluster;
     if (scenario->front == FRONT_TOMBSTONES) {
