@@ -171,11 +171,11 @@ new_jobs() {
             --seeds "$first..$((first + $2 * 10 * cores - 1))" --parallel $((4 * cores)) --shrink
     done
 }
-# A core gets through about 800 seeds in a minute. With a count, other parts beside this one cost it no seeds.
+# A core gets through about 150 seeds in a minute. With a count, other parts beside this one cost it no seeds.
 seeds() {
     local first=$((first_seed + ($1 - 1) * 10000000))
     load=busy part "seeds/$1" dev "simulated seeds from $first" \
-        "${forking[@]}" "$tests/simulate" --seeds "$first..$((first + $2 * 800 * cores - 1))" --parallel "$cores"
+        "${forking[@]}" "$tests/simulate" --seeds "$first..$((first + $2 * 150 * cores - 1))" --parallel "$cores"
 }
 kills() {
     part "kills/$1" dev 'the real program, embedded broker' tests/crash/crash.py --minutes "$2" --parallel $((2 * cores))
