@@ -246,7 +246,7 @@ def guard_keys(node, chance):
         return
 
     def guarded(by, where):
-        items = [item for item in ([by] if isinstance(by, str) else by) if item != "key" or "on_error" in node]
+        items = [item for item in ([by] if isinstance(by, str) else by) if item != "key" or node.keys() & {"on_error", "x-python"}]
         return both(where, " AND ".join(f"({item}) IS NOT NULL" for item in items))
 
     if isinstance(node["by"], dict):
