@@ -246,7 +246,8 @@ def guard_keys(node, chance):
         return
 
     def guarded(by, where):
-        items = [item for item in ([by] if isinstance(by, str) else by) if item != "key" or node.keys() & {"on_error", "x-python"}]
+        may_lack_key = node.keys() & {"on_error", "x-python"}
+        items = [item for item in ([by] if isinstance(by, str) else by) if item != "key" or may_lack_key]
         return both(where, " AND ".join(f"({item}) IS NOT NULL" for item in items))
 
     if isinstance(node["by"], dict):
