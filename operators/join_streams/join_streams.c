@@ -593,7 +593,8 @@ static leat_status save_conversion(const struct side *side, leat_context *ctx,
 }
 
 /* A record whose subkey fails can be in no pair. If the job goes on after failures, it stays, and a
- * later expression may match it. It is no longer in a topic from which it could become a dead letter. */
+ * later expression may match it. It is no longer in a topic from which it could become a dead
+ * letter. */
 static leat_status report_failed_subkey(const struct join_streams *join, leat_context *ctx,
                                         uint32_t input, const leat_record *record)
 {
