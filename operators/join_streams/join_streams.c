@@ -68,7 +68,6 @@ struct join_streams {
     struct matching matching;
     struct expressions *on; /* It is NULL without that parameter. */
     bool on_bounds_only;
-    bool stops_at_failure;
     bool is_converted; /* The stores are known to have only tags of today's layouts. */
     const struct leat_continuations *continuations;
     const struct leat_record_limits *limits;
@@ -329,7 +328,6 @@ static leat_status streams_init(leat_context *ctx, void **self)
     }
     join->continuations = continuations;
     join->limits = limits;
-    join->stops_at_failure = leat_stops_at_failure(ctx);
     join->step_size = continuations->declare(ctx, streams_resume);
     join->grace = joined_duration(ctx, "grace");
     join->opened_at = leat_stream_time(ctx) < 0 ? 0 : leat_stream_time(ctx);
@@ -592,13 +590,12 @@ static leat_status save_conversion(const struct side *side, leat_context *ctx,
                     joined_bytes(ctx, (leat_bytes){head, sizeof head}, conversion->next));
 }
 
-/* A record whose subkey fails can be in no pair. If the job goes on after failures, it stays, and a
- * later expression may match it. It is no longer in a topic from which it could become a dead
- * letter. */
-static leat_status report_failed_subkey(const struct join_streams *join, leat_context *ctx,
-                                        uint32_t input, const leat_record *record)
+/* A record whose subkey fails can be in no pair, and is no longer in a topic from which it could
+ * become a dead letter. If the node skips it, it stays, and a later expression may match it. */
+static leat_status report_failed_subkey(leat_context *ctx, uint32_t input,
+                                        const leat_record *record)
 {
-    if (!join->stops_at_failure) {
+    if (leat_skips_failures(ctx)) {
         leat_warn_once(ctx, "subkey",
                        "the subkey cannot be computed for a record that was already waiting, so "
                        "that record finds no further partner");
@@ -608,9 +605,9 @@ static leat_status report_failed_subkey(const struct join_streams *join, leat_co
         ctx, LEAT_ERR_FATAL,
         "%s cannot be computed for the %s record of time %lld, which was already "
         "waiting; nothing is lost, so take the change back, or let the expression give "
-        "NULL for such a record, as TRY_CAST does",
+        "NULL for such a record, as TRY_CAST does. The cause: %s",
         leat_words_either(ctx, "the new subkey", "an equality of WHERE"),
-        input == 0 ? "left" : "right", (long long)record->timestamp_ms);
+        input == 0 ? "left" : "right", (long long)record->timestamp_ms, leat_failure_text(ctx));
 }
 
 /* Each record has the whole limit of pattern steps, as it would on arrival. */
@@ -629,7 +626,7 @@ static leat_status convert_item(struct join_streams *join, leat_context *ctx, ui
     join->subkey_steps += steps->used;
     steps->used = used;
     if (status == LEAT_ERR_RECORD) {
-        status = report_failed_subkey(join, ctx, input, &record);
+        status = report_failed_subkey(ctx, input, &record);
     }
     struct block_item converted = *item;
     converted.tag = subkey.tag;
@@ -651,7 +648,8 @@ static leat_status convert_single(struct join_streams *join, leat_context *ctx, 
         return LEAT_OK;
     }
     TRY(leat_remove(side->held, place));
-    return convert_item(join, ctx, input, &item);
+    bool only_awaits_slice = !side->reported && deadline(join, input, item.time) <= join->opened_at;
+    return only_awaits_slice ? LEAT_OK : convert_item(join, ctx, input, &item);
 }
 
 /* Returns whether a step that has converted `size` bytes must end. */

@@ -119,6 +119,14 @@ class Subkeys(harness.TestCase):
         self.job.run()
         self.assertCountEqual(self.pairs(), [(n, r) for n in range(0, COUNT, 2) for r in (0, 2) if (n, r) != (36, 0)])
 
+    def test_such_a_record_stops_a_job_with_dead_letters_too_and_the_error_has_the_cause(self):
+        self.begin(None)
+        self.send("right", [0], ms=100)
+        self.job.create_topics("letters")
+        for policy in "fail", "dead_letter":
+            self.write("CAST(iif(n = 36, 'x36', '1') AS INTEGER)", on_error=policy)
+            self.assertRegex(self.job.run("--set", "dead_letter=letters", code=1), "already waiting.*x36")
+
     def test_such_a_record_stays_if_the_node_skips_failures(self):
         self.begin(None)
         self.write("CAST(iif(n = 36, 'x', '1') AS INTEGER)", on_error="skip")
@@ -128,6 +136,18 @@ class Subkeys(harness.TestCase):
         self.send("right", [2], ms=100)
         self.job.run()
         self.assertCountEqual(self.pairs(), [(n, r) for n in range(0, COUNT, 2) for r in (0, 2) if (n, r) != (36, 0)])
+
+    def test_a_large_record_whose_wait_has_ended_gets_no_new_subkey(self):
+        self.write(None)
+        self.job.create_topics(partitions=1)
+        self.send("left", [6])
+        for side in "left", "right":
+            self.send(side, [0], ms=3_662_000)
+        self.job.run()
+        self.write("CAST(iif(n = 6, 'x', '1') AS INTEGER)")
+        self.send("right", [2], ms=3_662_000)
+        self.job.run()
+        self.assertCountEqual(self.pairs(), [(0, 0), (0, 2)])
 
     def test_a_split_keeps_the_subkeys_and_their_conversion(self):
         self.begin("n % 3")

@@ -93,6 +93,8 @@ struct leat_parts {
     void (*declare_premise)(leat_context *, int64_t premise, bool differs, const char *loss);
     bool (*stops_at_failure)(leat_context *);
     bool (*job_stops_at_failure)(leat_context *);
+    bool (*skips_failures)(leat_context *);
+    const char *(*failure_text)(leat_context *);
 };
 
 /** In init, and by the parameters alone. `order_ms` is for LEAT_PARTS_SORTER, and else 0. */
@@ -149,6 +151,20 @@ static inline bool leat_job_stops_at_failure(leat_context *ctx)
 {
     const struct leat_parts *parts = leat_extension(ctx, LEAT_PARTS);
     return parts != NULL && parts->job_stops_at_failure(ctx);
+}
+
+/** Whether the node's `on_error` is "skip". */
+static inline bool leat_skips_failures(leat_context *ctx)
+{
+    const struct leat_parts *parts = leat_extension(ctx, LEAT_PARTS);
+    return parts != NULL && parts->skips_failures(ctx);
+}
+
+/** In a callback. The text of its last leat_fail, for the next one to quote. */
+static inline const char *leat_failure_text(leat_context *ctx)
+{
+    const struct leat_parts *parts = leat_extension(ctx, LEAT_PARTS);
+    return parts != NULL ? parts->failure_text(ctx) : "";
 }
 
 /** For an operator with NODE_FINDS_LATE_ROWS. In init: whether the node is strict. In process:

@@ -306,6 +306,16 @@ static bool stops_at_failure(leat_context *context)
            instance->task->program->config->dead_letter == NULL;
 }
 
+static bool skips_failures(leat_context *context)
+{
+    return context->instance->config->on_error == CONFIG_ON_ERROR_SKIP;
+}
+
+static const char *failure_text(leat_context *context)
+{
+    return context->instance->fail_text;
+}
+
 static bool job_stops_at_failure(leat_context *context)
 {
     const struct task *task = context->instance->task;
@@ -376,7 +386,9 @@ const struct leat_parts declare_parts = {ask_for_parts,
                                          is_strict,
                                          keep_premise,
                                          stops_at_failure,
-                                         job_stops_at_failure};
+                                         job_stops_at_failure,
+                                         skips_failures,
+                                         failure_text};
 
 static void keep_changed_meaning(leat_context *context, const char *text)
 {
