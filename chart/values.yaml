@@ -25,6 +25,8 @@ env: {}
 secrets: []
 # The names of Secrets whose keys become environment variables, for {"env": "KEY"}.
 envSecrets: []
+# Set it to false if a text in `job` or `env` only looks like a password, as in a comparison of SQL.
+refusePasswords: true
 
 # The number of instances. With autoscaling it has no effect.
 replicas: 2

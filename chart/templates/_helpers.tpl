@@ -47,12 +47,16 @@ app.kubernetes.io/component: instance
 - broker.kind=kafka
 {{- end }}
 
-{{/* Whoever may read pods or ConfigMaps could read these values. A password is a quoted text after its name, or part of an address. */}}
+{{/* Whoever may read pods or ConfigMaps could read these values. A password is a text or number after its name, or part of an address. A variable is none. */}}
 {{- define "leat.refusePasswords" -}}
-{{- $password := `(?i)password["']?\s*[:=]\s*["'][^"'$]|[ ?&]password=\w|://[^/@\s"']*:[^/@\s"'$][^/@\s"']*@` -}}
-{{- range $place, $text := dict "job.text" .Values.job.text "job.set" (toJson .Values.job.set) "env" (toJson .Values.env) -}}
-{{- if regexMatch $password $text -}}
-{{- fail (printf "`%s` has a password. Put it into a Secret, list that in `envSecrets`, and write {\"env\": \"KEY\"} in its place." $place) -}}
+{{- $password := `(?i)password["']?\s*[:=]\s*["'][^"'${]|password"\s*:\s*\d|[ ?&"']password=\w|://[^/@\s"']*:[^/@\s"'$][^/@\s"']*@` -}}
+{{- $texts := dict "job.text" (.Values.job.text | default "") "job.set" (toRawJson .Values.job.set) "env" (toRawJson .Values.env) -}}
+{{- range $name, $text := .Values.job.files -}}
+{{- $_ := set $texts (printf "job.files.%s" $name) $text -}}
+{{- end -}}
+{{- range $place, $text := $texts -}}
+{{- if and $.Values.refusePasswords (regexMatch $password (regexReplaceAllLiteral `\$\{[^}]*\}` $text "$")) -}}
+{{- fail (printf "`%s` has a password. Put it into a Secret, list that in `envSecrets`, and write {\"env\": \"KEY\"} in its place. If it only looks like one, set `refusePasswords` to false." $place) -}}
 {{- end -}}
 {{- end -}}
 {{- end }}

@@ -236,12 +236,25 @@ class Chart(harness.TestCase):
                               ("job.set", {"job": {"set": {"sinks.out.params.password": "hunter2"}}}),
                               ("job.set", {"job": {"set": {"sinks.out.params.url": "postgresql://ann:hunter2@db/shop"}}}),
                               ("env", {"env": {"DATABASE": "host=db password=hunter2"}}),
+                              ("env", {"env": {"DATABASE": "password=hunter2 host=db"}}),
+                              ("env", {"env": {"DATABASE": "postgresql://db/shop?user=ann&password=hunter2"}}),
+                              ("job.set", {"job": {"set": {"sinks.out.params.password": 1234}}}),
+                              ("job.files.a.json", {"job": {"files": {"a.json": text("hunter2")}}}),
                               ("env", {"env": {"KAFKA_PASSWORD": "hunter2"}})]:
             said = self.install({"image": "leat", **values}, code=1)
             self.assertIn(f"`{place}` has a password", said)
             self.assertNotIn("hunter2", said)
         self.install({"image": "leat", "env": {"PASSWORD_FILE": "/etc/leat-secrets/db/password", "URL": "redis://ann@db:6379"},
                       "job": {"text": text({"env": "KEY"}) + text("${KEY}"), "set": {"a.password": {"file": "a"}}}})
+
+    def test_what_only_looks_like_a_password_is_installed(self):
+        self.install({"image": "leat", "env": {"URL": "redis://${USER:-leat}@db"},
+                      "job": {"text": None, "set": {"a.password": '{"env":"KEY"}'}}})
+
+    def test_the_refusal_names_the_value_that_lifts_it(self):
+        values = {"image": "leat", "job": {"text": "SELECT * FROM users WHERE has_password = 'yes';"}}
+        self.assertIn("set `refusePasswords` to false", self.install(values, code=1))
+        self.install({**values, "refusePasswords": False})
 
 
 if __name__ == "__main__":
