@@ -28,16 +28,19 @@ if(TARGET leat_engine AND TARGET leat_topology AND TARGET leat_plugin AND TARGET
         chain_prepare.c chain_wall.c chain_windows.c scenario_windows.c scenario_intents.c scenario_outlets.c scenario_restores.c scenario_standby.c judge_outlets.c
         job.c job_case.c job_world.c drawn_job.c drawn_plan.c drawn_judge.c changed_log.c live_export.c loaded_job.c moved_job.c workers.c
         placed_job.c sim_placement.c handed_job.c sim_handover.c)
-    foreach(plugin drawn_plugin lookup_plugin)
-        add_library(${plugin} MODULE ${plugin}.c)
+    foreach(source drawn_plugin.c lookup_plugin.c "${PROJECT_SOURCE_DIR}/examples/recipes/report.c")
+        get_filename_component(name "${source}" NAME_WE)
+        set(plugin simulated_${name})
+        add_library(${plugin} MODULE "${source}")
         target_link_libraries(${plugin} PRIVATE leat::json leat_flags)
-        set_target_properties(${plugin} PROPERTIES PREFIX "" SUFFIX ".so" C_VISIBILITY_PRESET hidden
+        set_target_properties(${plugin} PROPERTIES OUTPUT_NAME ${name} PREFIX "" SUFFIX ".so" C_VISIBILITY_PRESET hidden
             LIBRARY_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/tests/simulation_operators")
     endforeach()
     # Job cases and drawn jobs load their operators from files.
     target_compile_definitions(simulate PRIVATE JOB_CASES_DIRECTORY="${CMAKE_CURRENT_SOURCE_DIR}/jobs"
-        JOB_OPERATORS_DIRECTORY="$<TARGET_FILE_DIR:aggregate>" JOB_PLUGINS_DIRECTORY="$<TARGET_FILE_DIR:drawn_plugin>")
-    add_dependencies(simulate aggregate join_table join_tables sql sql_keyed part_clause part_combine part_rows drawn_plugin lookup_plugin)
+        JOB_OPERATORS_DIRECTORY="$<TARGET_FILE_DIR:aggregate>" JOB_PLUGINS_DIRECTORY="$<TARGET_FILE_DIR:simulated_drawn_plugin>")
+    add_dependencies(simulate aggregate join_table join_tables sql sql_keyed part_clause part_combine part_rows
+        simulated_drawn_plugin simulated_lookup_plugin simulated_report)
     target_link_libraries(simulate PRIVATE leat_flags leat_simulation)
     if(TARGET leat_broker)
         target_link_libraries(simulate PRIVATE leat_admin leat_outlet leat_engine)

@@ -195,14 +195,20 @@ const struct marker_offset *marker_find(const struct commit_marker *marker, cons
     return NULL;
 }
 
-int64_t marker_watermark(const struct commit_marker *marker, uint32_t name_hash)
+const struct marker_watermark *marker_find_time(const struct commit_marker *marker, uint32_t hash)
 {
     for (uint32_t i = 0; marker != NULL && i < marker->watermark_count; i++) {
-        if (marker->watermarks[i].name_hash == name_hash) {
-            return marker->watermarks[i].time;
+        if (marker->watermarks[i].name_hash == hash) {
+            return &marker->watermarks[i];
         }
     }
-    return marker == NULL ? INT64_MIN : marker->stream_time;
+    return NULL;
+}
+
+int64_t marker_watermark(const struct commit_marker *marker, uint32_t name_hash)
+{
+    const struct marker_watermark *own = marker_find_time(marker, name_hash);
+    return own != NULL ? own->time : marker == NULL ? INT64_MIN : marker->stream_time;
 }
 
 /* ---- Position ---- */

@@ -80,6 +80,8 @@ enum status marker_decode(struct bytes value, struct arena *arena, struct commit
 /** What the marker says of an input; NULL: nothing. */
 const struct marker_offset *marker_find(const struct commit_marker *marker, const char *topic,
                                         int32_t partition);
+/** Returns the entry of `watermarks` with this hash, or NULL. The marker may be NULL. */
+const struct marker_watermark *marker_find_time(const struct commit_marker *marker, uint32_t hash);
 /** The watermark of a node; INT64_MIN: none, as for a NULL marker. */
 int64_t marker_watermark(const struct commit_marker *marker, uint32_t name_hash);
 /** An incarnation is a UUID of version 4, or of version 8 if an import has written the changelog.

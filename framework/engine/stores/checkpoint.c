@@ -2,6 +2,7 @@
 #include "engine/stores/checkpoint.h"
 
 #include "engine/stores/open_stores.h"
+#include "task/time/closing.h"
 #include "task/time/timer.h"
 
 #include <inttypes.h>
@@ -81,10 +82,23 @@ const struct commit_marker *checkpoint_marker(const struct checkpoint *checkpoin
 
 /* ---- Watermarks ---- */
 
+/* A marker lists the two times of a kept end like watermarks, under the node's hash plus these. */
+enum { END_OF_INPUTS = 1, END_UPSTREAM = 2, ENTRIES_PER_NODE = 3 };
+
+static struct kept_end read_kept_end(const struct commit_marker *marker, uint32_t name_hash)
+{
+    const struct marker_watermark *inputs = marker_find_time(marker, name_hash + END_OF_INPUTS);
+    const struct marker_watermark *upstream = marker_find_time(marker, name_hash + END_UPSTREAM);
+    return inputs == NULL || upstream == NULL
+               ? (struct kept_end){0}
+               : (struct kept_end){true, inputs->time, upstream->time};
+}
+
 void checkpoint_load_watermarks(struct task *task, const struct commit_marker *marker)
 {
     for (size_t i = 0; i < task->instance_count; i++) {
-        const struct instance *instance = &task->instances[i];
+        struct instance *instance = &task->instances[i];
+        task_keep_end(instance, read_kept_end(marker, instance->graph_node->name_hash));
         if (node_times_is_saved(instance->graph_node)) {
             node_times_restore_watermark(task->times, instance->node,
                                          marker_watermark(marker, instance->graph_node->name_hash));
@@ -189,13 +203,21 @@ struct bytes checkpoint_stage(struct checkpoint *checkpoint, const struct marker
 {
     struct task *task = checkpoint->task;
     int64_t least = least_watermark(task);
-    struct marker_watermark *list = arena_take(&task->arena, task->instance_count * sizeof *list);
+    struct marker_watermark *list =
+        arena_take(&task->arena, ENTRIES_PER_NODE * task->instance_count * sizeof *list);
     uint32_t listed = 0;
     for (size_t i = 0; i < task->instance_count; i++) {
         const struct graph_node *node = task->instances[i].graph_node;
         int64_t watermark = node_times_watermark(task->times, task->instances[i].node);
         if (node_times_is_saved(node) && watermark != least) {
             list[listed++] = (struct marker_watermark){node->name_hash, watermark};
+        }
+        const struct kept_end *end = &task->instances[i].kept_end;
+        if (end->is_known) {
+            list[listed++] =
+                (struct marker_watermark){node->name_hash + END_OF_INPUTS, end->inputs_ms};
+            list[listed++] =
+                (struct marker_watermark){node->name_hash + END_UPSTREAM, end->upstream_ms};
         }
     }
     struct commit_marker marker = {.application = checkpoint->env->config->application,

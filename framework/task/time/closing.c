@@ -30,9 +30,12 @@ void task_note_closed_upstream(struct instance *instance, int64_t watermark, int
 
 static bool knows_end(const struct instance *instance)
 {
-    return instance->phase != INSTANCE_CLOSED &&
-           node_times_idle(instance->task->times, instance->node) &&
-           (instance->closed_upstream_ms != NOT_KNOWN || !task_needs_closed_upstream(instance));
+    if (instance->phase == INSTANCE_CLOSED) {
+        return false;
+    }
+    return instance->kept_end.is_known ||
+           (node_times_idle(instance->task->times, instance->node) &&
+            (instance->closed_upstream_ms != NOT_KNOWN || !task_needs_closed_upstream(instance)));
 }
 
 /* Returns the time that closing has reached upstream of the node, as its timers see it. All tasks
@@ -48,7 +51,8 @@ static int64_t closed_upstream_time(const struct instance *instance)
                 larger(watermark, node_times_watermark(task->times, task->instances[i].node));
         }
     }
-    return watermark - instance->graph_node->waiting.delay_ms;
+    return larger(watermark - instance->graph_node->waiting.delay_ms,
+                  instance->kept_end.is_known ? instance->kept_end.upstream_ms : NOT_KNOWN);
 }
 
 /* Returns the time of the node's inputs, or of the last record in the sorter of any task if that is
@@ -57,7 +61,9 @@ static int64_t closed_upstream_time(const struct instance *instance)
 static int64_t newest_input_time(const struct instance *instance)
 {
     const struct graph_node *node = instance->graph_node;
-    int64_t inputs_ms = node_times_of_inputs(instance->task->times, instance->node);
+    int64_t inputs_ms =
+        larger(node_times_of_inputs(instance->task->times, instance->node),
+               instance->kept_end.is_known ? instance->kept_end.inputs_ms : NOT_KNOWN);
     if (!graph_ends_at_sorter(node)) {
         return inputs_ms;
     }
@@ -87,6 +93,39 @@ bool task_tick_is_past_end(const struct instance *instance, const struct tick *t
 {
     return instance->task->closing && graph_closes_to_end(instance->graph_node) &&
            knows_end(instance) && !tick_has_begun(tick, last_record_time(instance));
+}
+
+/* ---- The end during a step ---- */
+
+void task_keep_end(struct instance *instance, struct kept_end end)
+{
+    instance->kept_end = end;
+    instance->task->keeps_ends |= end.is_known;
+}
+
+static void begin_step(struct task *task)
+{
+    for (size_t i = 0; i < task->instance_count; i++) {
+        struct instance *instance = &task->instances[i];
+        if (graph_closes_to_end(instance->graph_node) && knows_end(instance)) {
+            task_keep_end(instance, (struct kept_end){true, newest_input_time(instance),
+                                                      closed_upstream_time(instance)});
+        }
+    }
+}
+
+/* The ticks of an operator that is not open yet may still be due. */
+void task_end_closing_step(struct task *task)
+{
+    for (size_t i = 0; i < task->instance_count; i++) {
+        if (task->instances[i].phase == INSTANCE_CLOSED) {
+            return;
+        }
+    }
+    for (size_t i = 0; i < task->instance_count; i++) {
+        task->instances[i].kept_end.is_known = false;
+    }
+    task->keeps_ends = false;
 }
 
 /* ---- Closing ---- */
@@ -188,6 +227,7 @@ bool task_close_next(struct task *task)
         return false;
     }
     close_up_to(best, earliest);
+    begin_step(task);
     task_reschedule(task);
     return true;
 }

@@ -10,6 +10,8 @@
  *    the task are closed.
  *  - The end of a node's input counts only once it is known for all tasks, so no result depends on
  *    which keys share a task.
+ *  - A *step* is one move of a watermark, with the work that it makes due. That work keeps the ends
+ *    that were known at the move, so no result depends on a restart within a step.
  */
 #ifndef LEAT_TASK_CLOSING_H
 #define LEAT_TASK_CLOSING_H
@@ -36,6 +38,10 @@ int64_t task_next_to_close(struct instance *instance);
  *  idle and whose upstream nodes are closed, and returns false if there is none. Call it only when
  *  no timer is due. */
 bool task_close_next(struct task *task);
+/** Gives a node the end that a commit within a step has stored. */
+void task_keep_end(struct instance *instance, struct kept_end end);
+/** Forgets the kept ends. Call it when no work of event time is due, if the task `keeps_ends`. */
+void task_end_closing_step(struct task *task);
 /** Returns whether all nodes of the task upstream of `node` are closed. */
 bool task_is_closed_upstream(struct task *task, uint32_t node);
 

@@ -254,6 +254,9 @@ static bool look_for_due(struct task *task, int64_t wall_ms)
             task_reschedule(task);
             return true;
         }
+        if (task->keeps_ends) {
+            task_end_closing_step(task);
+        }
     }
     if (task->has_expiries && find_expiry(task, &due)) {
         task_reschedule(task);
@@ -335,6 +338,9 @@ void task_note_fired(struct task *task)
     if (!task_is_unfinished(task) &&
         find_due(task, LEAT_STREAM_TIME, 0, &due, &error) == STATUS_OK) {
         node_times_fire_until(task->times, smaller(due.time_ms, first_stored_tick(task)));
+        if (task->keeps_ends && due.what == DUE_NOTHING) {
+            task_end_closing_step(task);
+        }
     }
 }
 
