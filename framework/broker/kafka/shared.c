@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/threads.h"
+#include "broker/kafka/error.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -130,26 +131,35 @@ static struct kafka_shared *take_probe(struct broker_kafka *broker, bool *replac
 }
 
 /* The old one stays if no new one opens, as while a certificate is half written. */
-struct kafka_shared *kafka_probe_get(struct broker_kafka *broker)
+static void replace_probe(struct broker_kafka *broker)
 {
-    bool replaces = false;
     struct error error;
-    struct kafka_shared *probe = take_probe(broker, &replaces);
-    struct kafka_shared *fresh = replaces ? open_probe(broker, NULL, &error) : NULL;
+    struct kafka_shared *fresh = open_probe(broker, NULL, &error);
     if (fresh == NULL) {
-        if (replaces) {
-            log_warn("broker", "%s", error.text);
-        }
-        return probe;
+        log_warn("broker", "%s", error.text);
+        return;
     }
-    fresh->users++;
     ensure(pthread_mutex_lock(&broker->lock) == 0);
     struct kafka_shared *former = broker->probe;
     broker->probe = fresh;
     ensure(pthread_mutex_unlock(&broker->lock) == 0);
     kafka_shared_release(&former);
+}
+
+struct kafka_shared *kafka_probe_get(struct broker_kafka *broker)
+{
+    bool replaces = false;
+    struct kafka_shared *probe = take_probe(broker, &replaces);
+    if (!replaces) {
+        return probe;
+    }
+    replace_probe(broker);
     kafka_shared_release(&probe);
-    return fresh;
+    ensure(pthread_mutex_lock(&broker->lock) == 0);
+    probe = broker->probe;
+    probe->users++;
+    ensure(pthread_mutex_unlock(&broker->lock) == 0);
+    return probe;
 }
 
 bool kafka_probe_supersedes(const struct kafka_handle *handle)
@@ -177,6 +187,53 @@ static void await_purges(struct kafka_shared *probe)
             rd_kafka_event_destroy(answer);
         }
     }
+}
+
+/* ---- The metadata of a topic ---- */
+
+/* A handle keeps each topic object for good, and asks for its metadata whenever the cache lacks
+   them. Where the cache is damaged, rd_kafka_metadata takes only the name from that object. So a
+   handle without brokers can own it. Returns NULL if that handle cannot be opened. */
+static rd_kafka_t *get_namer(struct broker_kafka *broker, struct error *error)
+{
+    char words[256];
+    ensure(pthread_mutex_lock(&broker->lock) == 0);
+    if (broker->namer == NULL) {
+        rd_kafka_conf_t *conf = rd_kafka_conf_new();
+        rd_kafka_conf_set_log_cb(conf, NULL);
+        broker->namer = rd_kafka_new(RD_KAFKA_PRODUCER, conf, words, sizeof words);
+    }
+    rd_kafka_t *namer = broker->namer;
+    ensure(pthread_mutex_unlock(&broker->lock) == 0);
+    if (namer == NULL) {
+        (void)error_set(error, STATUS_FATAL, ERROR_OTHER, "cannot open a Kafka client: %s", words);
+    }
+    return namer;
+}
+
+enum status kafka_shared_ask_metadata(struct broker_kafka *broker, const char *topic,
+                                      int timeout_ms, const struct rd_kafka_metadata **metadata,
+                                      struct error *error)
+{
+    AUTO(kafka_shared_release) struct kafka_shared *asker = NULL;
+    rd_kafka_t *owner = NULL;
+    if (kafka_damages_its_cache()) {
+        TRY(kafka_shared_get_reader(broker, KAFKA_FORGETS_TOPICS, &asker, error));
+        owner = get_namer(broker, error);
+        TRY(owner == NULL ? error->status : STATUS_OK);
+    } else {
+        asker = kafka_probe_get(broker);
+        owner = asker->handle.rk;
+    }
+    rd_kafka_topic_t *named = rd_kafka_topic_new(owner, topic, NULL);
+    if (named == NULL) {
+        return kafka_status(error, rd_kafka_last_error(), NULL, "%s", topic);
+    }
+    rd_kafka_resp_err_t code = rd_kafka_metadata(asker->handle.rk, 0, named, metadata, timeout_ms);
+    rd_kafka_topic_destroy(named);
+    TRY(kafka_status(error, code, NULL, "%s", topic));
+    ensure((*metadata)->topic_cnt == 1);
+    return STATUS_OK;
 }
 
 /* ---- Closing ---- */
@@ -276,6 +333,7 @@ void kafka_shared_forget_topics(struct broker_kafka *broker)
     if (kafka_damages_its_cache()) {
         retire_readers(broker, KAFKA_SEES_ALL);
         retire_readers(broker, KAFKA_SEES_COMMITTED);
+        replace_probe(broker);
     }
 }
 
@@ -289,6 +347,9 @@ bool kafka_shared_close(struct broker_kafka *broker)
     if (broker->probe != NULL) {
         await_purges(broker->probe);
         destroy(broker->probe);
+    }
+    if (broker->namer != NULL) {
+        rd_kafka_destroy_flags(broker->namer, 0);
     }
     join_closers(broker, threads_deadline(CLOCK_REALTIME, CLOSERS_WAIT_S * INT64_C(1000)));
     return broker->closing == NULL;

@@ -48,14 +48,19 @@ enum status kafka_shared_get_reader(struct broker_kafka *broker, enum kafka_shar
                                     struct kafka_shared **out, struct error *error);
 /** Whether this librdkafka damages a handle's cache of metadata when it learns that a cached topic
  *  was created anew (its issue 4964). That handle may crash, or never find the topic's leaders
- *  again. The probe is seldom replaced, so other handles then ask in its place where they can, and
- *  its own cache expires early. Consumers and producers remain exposed. */
+ *  again. The probe is seldom replaced, so it then knows only the topics that it purges, and its
+ *  cache expires early. Consumers, producers and the handles that list offsets remain exposed. */
 bool kafka_damages_its_cache(void);
+/** Asks the cluster for the metadata of one topic, which may say that it does not exist. The caller
+ *  destroys them. */
+enum status kafka_shared_ask_metadata(struct broker_kafka *broker, const char *topic,
+                                      int timeout_ms, const struct rd_kafka_metadata **metadata,
+                                      struct error *error);
 /** For AUTO. Accepts a pointer to NULL. */
 void kafka_shared_release(struct kafka_shared **shared);
 /** Later questions get a new handle, and the last release closes this one. */
 void kafka_shared_retire(struct kafka_shared *shared);
-/** Retires the handles that would damage their cache if a deleted topic is created again. */
+/** Replaces the handles that would damage their cache if a deleted topic is created again. */
 void kafka_shared_forget_topics(struct broker_kafka *broker);
 /** False: librdkafka hangs in the close of a retired handle. */
 bool kafka_shared_close(struct broker_kafka *broker);

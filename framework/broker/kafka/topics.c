@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * Kafka topics: what they are, creating and deleting them, all through the probe. Each call asks
+ * Kafka topics: what they are, creating and deleting them, through shared handles. Each call asks
  * once and waits for the answer; none of them creates a topic by asking.
  */
 #include "base/clock.h"
@@ -77,22 +77,6 @@ static bool lacks_optional_topic(struct broker_kafka *broker, const char *topic,
            error.code == ERROR_NO_TOPIC;
 }
 
-/* STATUS_OK with metadata of that one topic (destroy it), which may say that it does not exist. */
-static enum status ask_metadata(struct broker_kafka *broker, const char *topic, int timeout_ms,
-                                const struct rd_kafka_metadata **metadata, struct error *error)
-{
-    AUTO(kafka_shared_release) struct kafka_shared *probe = kafka_probe_get(broker);
-    rd_kafka_topic_t *handle = rd_kafka_topic_new(probe->handle.rk, topic, NULL);
-    if (handle == NULL) {
-        return kafka_status(error, rd_kafka_last_error(), NULL, "%s", topic);
-    }
-    rd_kafka_resp_err_t code = rd_kafka_metadata(probe->handle.rk, 0, handle, metadata, timeout_ms);
-    rd_kafka_topic_destroy(handle);
-    TRY(kafka_status(error, code, NULL, "%s", topic));
-    ensure((*metadata)->topic_cnt == 1);
-    return STATUS_OK;
-}
-
 /* `replicas`: the fewest that a partition has. */
 static enum status count_partitions(struct broker_kafka *broker, const char *topic, int timeout_ms,
                                     int32_t *count, int32_t *replicas, struct error *error)
@@ -102,7 +86,7 @@ static enum status count_partitions(struct broker_kafka *broker, const char *top
         return STATUS_NOT_FOUND;
     }
     const struct rd_kafka_metadata *metadata = NULL;
-    TRY(ask_metadata(broker, topic, timeout_ms, &metadata, error));
+    TRY(kafka_shared_ask_metadata(broker, topic, timeout_ms, &metadata, error));
     ensure(metadata != NULL);
     rd_kafka_resp_err_t code = metadata->topics[0].err;
     *count = metadata->topics[0].partition_cnt;
@@ -299,8 +283,8 @@ enum status kafka_check_replicas(struct broker *base, const char *topic, bool wr
 {
     struct broker_kafka *broker = kafka_of(base);
     const struct rd_kafka_metadata *metadata = NULL;
-    if (ask_metadata(broker, topic, kafka_patience(broker, OPTIONAL_MS, 2), &metadata, error) !=
-        STATUS_OK) {
+    if (kafka_shared_ask_metadata(broker, topic, kafka_patience(broker, OPTIONAL_MS, 2), &metadata,
+                                  error) != STATUS_OK) {
         return error->status = STATUS_RETRY;
     }
     ensure(metadata != NULL);
@@ -531,7 +515,8 @@ static enum status wait_leaders(struct broker_kafka *broker, const char *name, i
     int64_t end = clock_system_ms() + KAFKA_REQUEST_MS;
     for (;;) {
         const struct rd_kafka_metadata *metadata = NULL;
-        enum status status = ask_metadata(broker, name, KAFKA_REQUEST_MS, &metadata, error);
+        enum status status =
+            kafka_shared_ask_metadata(broker, name, KAFKA_REQUEST_MS, &metadata, error);
         if (status == STATUS_OK) {
             ensure(metadata != NULL);
             bool complete = has_leaders(metadata, partitions) && all_know(broker, metadata);
