@@ -54,6 +54,9 @@ app.kubernetes.io/component: instance
 {{- range $name, $text := .Values.job.files -}}
 {{- $_ := set $texts (printf "job.files.%s" $name) $text -}}
 {{- end -}}
+{{- range $name, $encoded := .Values.job.binaryFiles -}}
+{{- $_ := set $texts (printf "job.binaryFiles.%s" $name) (b64dec $encoded) -}}
+{{- end -}}
 {{- range $place, $text := $texts -}}
 {{- if and $.Values.refusePasswords (regexMatch $password (regexReplaceAllLiteral `\$\{[^}]*\}` $text "$")) -}}
 {{- fail (printf "`%s` has a password. Put it into a Secret, list that in `envSecrets`, and write {\"env\": \"KEY\"} in its place. If it only looks like one, set `refusePasswords` to false." $place) -}}

@@ -240,6 +240,8 @@ class Chart(harness.TestCase):
                               ("env", {"env": {"DATABASE": "postgresql://db/shop?user=ann&password=hunter2"}}),
                               ("job.set", {"job": {"set": {"sinks.out.params.password": 1234}}}),
                               ("job.files.a.json", {"job": {"files": {"a.json": text("hunter2")}}}),
+                              ("job.binaryFiles.a.json",
+                               {"job": {"binaryFiles": {"a.json": base64.b64encode(text("hunter2").encode()).decode()}}}),
                               ("env", {"env": {"KAFKA_PASSWORD": "hunter2"}})]:
             said = self.install({"image": "leat", **values}, code=1)
             self.assertIn(f"`{place}` has a password", said)
