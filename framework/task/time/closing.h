@@ -11,7 +11,7 @@
  *  - The end of a node's input counts only once it is known for all tasks, so no result depends on
  *    which keys share a task.
  *  - A *step* is one move of a watermark, with the work that it makes due. That work keeps the ends
- *    that were known at the move, so no result depends on a restart within a step.
+ *    that were known at the move, so a restart with `--close-windows` changes none of its results.
  */
 #ifndef LEAT_TASK_CLOSING_H
 #define LEAT_TASK_CLOSING_H
@@ -40,7 +40,7 @@ int64_t task_next_to_close(struct instance *instance);
 bool task_close_next(struct task *task);
 /** Gives a node the end that a commit within a step has stored. */
 void task_keep_end(struct instance *instance, struct kept_end end);
-/** Forgets the kept ends. Call it when no work of event time is due, if the task `keeps_ends`. */
+/** Forgets the kept ends. Call it when the step has no work left, if the task `keeps_ends`. */
 void task_end_closing_step(struct task *task);
 /** Returns whether all nodes of the task upstream of `node` are closed. */
 bool task_is_closed_upstream(struct task *task, uint32_t node);

@@ -254,7 +254,7 @@ static bool look_for_due(struct task *task, int64_t wall_ms)
             task_reschedule(task);
             return true;
         }
-        if (task->keeps_ends) {
+        if (task->keeps_ends && !task_is_unfinished(task)) {
             task_end_closing_step(task);
         }
     }
