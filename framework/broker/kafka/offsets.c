@@ -163,21 +163,23 @@ enum status kafka_offset_at(struct broker *base, const char *topic, int32_t part
 
 /* DeleteRecords looks up uncached leaders on the calling thread, and an answer that arrives just
    then frees the lookup under it. A probe whose cache expires early gets such answers often, so it
-   first renews the metadata of these topics. False: no answer came in time. */
-static bool renew_leaders(struct kafka_shared *probe, const struct broker_position *positions,
-                          size_t count)
+   first renews the metadata of all topics that it knows. False: no answer came in time. */
+static bool renew_leaders(struct kafka_shared *probe)
 {
     enum { ANSWER_MS = 1000 };
-    if (!kafka_damages_its_cache()) {
-        return true;
-    }
-    for (size_t i = 0; i < count; i++) {
-        rd_kafka_topic_t *known = rd_kafka_topic_new(probe->handle.rk, positions[i].topic, NULL);
-        if (known != NULL) {
-            rd_kafka_topic_destroy(known); /* The handle keeps it all the same. */
+    return !kafka_damages_its_cache() || renew_metadata(probe, ANSWER_MS);
+}
+
+/* Such a probe knows no other topics. It keeps a topic even when the object is destroyed. */
+static void introduce_topics(struct kafka_shared *probe, const struct broker_position *positions,
+                             size_t count)
+{
+    for (size_t i = 0; i < count && kafka_damages_its_cache(); i++) {
+        rd_kafka_topic_t *topic = rd_kafka_topic_new(probe->handle.rk, positions[i].topic, NULL);
+        if (topic != NULL) {
+            rd_kafka_topic_destroy(topic);
         }
     }
-    return renew_metadata(probe, ANSWER_MS);
 }
 
 /* A leader answers DeleteRecords when all followers have reported the new start of the log. They do
@@ -221,7 +223,8 @@ enum status kafka_delete_records(struct broker *base, const char *topic, int32_t
     AUTO(kafka_shared_release) struct kafka_shared *probe = kafka_probe_get(kafka_of(base));
     rd_kafka_queue_t *queue = rd_kafka_queue_new(probe->handle.rk);
     const struct broker_position position = {topic, partition, before};
-    (void)renew_leaders(probe, &position, 1); /* The request has its own timeout. */
+    introduce_topics(probe, &position, 1);
+    (void)renew_leaders(probe); /* The request has its own timeout. */
     send_delete(probe->handle.rk, &position, 1, queue);
     rd_kafka_event_t *answer = rd_kafka_queue_poll(queue, KAFKA_REQUEST_MS + KAFKA_LATE_MS);
     enum status status = answer != NULL ? take_deleted(answer, error)
@@ -245,9 +248,9 @@ enum status kafka_purge(struct broker *base, const struct broker_position *posit
             status = error->status;
         }
     }
+    introduce_topics(probe, positions, count);
     /* After a long wait, as in a suspended process, an import may have replaced these topics. */
-    if (!(status == STATUS_OK ? renew_leaders(probe, positions, count)
-                              : renew_metadata(probe, KAFKA_FIGURES_MS))) {
+    if (!(status == STATUS_OK ? renew_leaders(probe) : renew_metadata(probe, KAFKA_FIGURES_MS))) {
         return kafka_status(error, RD_KAFKA_RESP_ERR__TIMED_OUT, NULL, "deleting records");
     }
     atomic_fetch_add(&probe->open_purges, 1);

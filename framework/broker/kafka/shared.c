@@ -192,8 +192,8 @@ static void await_purges(struct kafka_shared *probe)
 /* ---- The metadata of a topic ---- */
 
 /* A handle keeps each topic object for good, and asks for its metadata whenever the cache lacks
-   them. Where the cache is damaged, rd_kafka_metadata takes only the name from that object. So a
-   handle without brokers can own it. Returns NULL if that handle cannot be opened. */
+   them. In the versions that damage their cache, rd_kafka_metadata takes only the name from that
+   object. So a handle without brokers can own it. Returns NULL if that handle cannot be opened. */
 static rd_kafka_t *get_namer(struct broker_kafka *broker, struct error *error)
 {
     char words[256];
