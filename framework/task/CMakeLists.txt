@@ -11,7 +11,7 @@ leat_room(task
         rows/row_check.c rows/row_edits.c rows/row_key.c rows/row_objects.c rows/row_times.c rows/source_fields.c
         split/heirs.c split/key_finder.c split/placement.c split/waiting.c
         stores/changes.c stores/kept_signatures.c stores/reader.c stores/store_format.c stores/transfer.c stores/write_buffer.c stores/writes.c
-        time/closing.c time/disorder.c time/grace.c time/holds.c time/late.c time/late_records.c time/late_rows.c time/node_times.c
+        time/closed_time.c time/closing.c time/disorder.c time/grace.c time/holds.c time/late.c time/late_records.c time/late_rows.c time/node_times.c
         time/order.c time/scheduler.c time/sort_deletions.c time/sort_key.c time/sort_places.c time/sort_queue.c
         time/sort_tombstones.c time/sorting.c time/ticks.c time/timer.c time/timer_chains.c time/timer_heap.c time/timer_log.c
         warnings/guards.c warnings/input_end.c warnings/key_sample.c warnings/sink_rows.c

@@ -135,6 +135,7 @@ void task_destroy(struct task *task)
         free(task->instances[i].stores);
         timers_destroy(task->instances[i].timers);
         free(task->instances[i].chains);
+        free(task->instances[i].closed.key);
         free(task->instances[i].fields);
     }
     for (uint32_t i = 0; i < task->table_count; i++) {

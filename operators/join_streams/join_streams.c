@@ -201,11 +201,13 @@ static leat_status open_side(struct join_streams *join, leat_context *ctx,
     return look_for_singles(side, ctx);
 }
 
-static void declare_time(leat_context *ctx, bool inner)
+static void declare_time(leat_context *ctx, bool inner, int64_t grace)
 {
     leat_declare_time(ctx, inner ? LEAT_TIME_EXPIRES : LEAT_TIME_RELEASES, 0);
-    leat_declare_timer_roles(
-        ctx, (struct leat_timer_roles){.may_lag = inner, .first_late_output = LATE});
+    leat_declare_timer_roles(ctx, (struct leat_timer_roles){.may_lag = inner,
+                                                            .first_late_output = LATE,
+                                                            .has_grace = true,
+                                                            .grace_ms = grace});
 }
 
 /* ---- More partitions ---- */
@@ -301,7 +303,7 @@ static leat_status streams_init(leat_context *ctx, void **self)
     leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE);
     leat_declare_older_formats(ctx);
     const char *type = leat_param_string(ctx, "type");
-    declare_time(ctx, strcmp(type, "inner") == 0);
+    declare_time(ctx, strcmp(type, "inner") == 0, joined_duration(ctx, "grace"));
     int64_t before = joined_duration(ctx, "before"), after = joined_duration(ctx, "after");
     if (!leat_param_given(ctx, "before") && !leat_param_given(ctx, "after")) {
         leat_demand(

@@ -256,8 +256,10 @@ static void declare_ports(const struct ranking *ranking, leat_context *ctx)
     leat_declare_parts(ctx, LEAT_PARTS_RANKS | (ranking->is_table ? LEAT_PARTS_ROWS : no_rows), 0);
     leat_declare_parts(ctx, leat_param_given(ctx, "table") ? 0 : LEAT_PARTS_ASKS_TABLE, 0);
     leat_declare_parts(ctx, ranking->emits_at_commit ? LEAT_PARTS_AT_COMMIT : 0, 0);
-    leat_declare_timer_roles(
-        ctx, (struct leat_timer_roles){.first_expiry_id = TIMER_REMOVE, .first_late_output = LATE});
+    leat_declare_timer_roles(ctx, (struct leat_timer_roles){.first_expiry_id = TIMER_REMOVE,
+                                                            .first_late_output = LATE,
+                                                            .has_grace = ranking->has_windows,
+                                                            .grace_ms = ranking->grace_ms});
     if (ranking->has_windows) {
         leat_declare_time(ctx, LEAT_TIME_RELEASES, 0);
         leat_declare_input(ctx, 0, input, ranking->grace_ms);

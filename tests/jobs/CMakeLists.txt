@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # Whole jobs through the `topology` program. Some use the operators of tests/engine.
-foreach(part advice busy_end clauses clusters deletions growth key_guard last_warnings late_joins late_records likely_errors local_days long_keys look_ahead lookups names natural order origins partials plan plugin_calls large_result removal reset_times reset_wait seconds skips source_fields standby task_locks time_ahead time_warnings typed_readers)
+foreach(part advice busy_end clauses clusters deletions growth key_guard last_warnings late_joins late_records likely_errors local_days long_keys look_ahead lookups names natural order origins partials plan plugin_calls raised_grace large_result removal reset_times reset_wait seconds skips source_fields standby task_locks time_ahead time_warnings typed_readers)
     leat_add_script_test(engine_${part} LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/${part}.py")
 endforeach()
 add_executable(broker_tool broker_tool.c)

@@ -12,7 +12,7 @@
 
 #include "leat/operator.h"
 
-#define LEAT_TIMER_ROLES "leat.timer_roles/4"
+#define LEAT_TIMER_ROLES "leat.timer_roles/5"
 
 /** An id of 0 means that no timer has the role. */
 struct leat_timer_roles {
@@ -36,6 +36,10 @@ struct leat_timer_roles {
     uint32_t first_late_output;
     /* This timer goes on with a change of a table, so no error policy may drop it. */
     uint32_t vital_id;
+    /* The timers close windows, or end the wait for partners, `grace_ms` after their time. If that
+       is raised, the host keeps them closed (task/time/closed_time.h). */
+    bool has_grace;
+    int64_t grace_ms;
 };
 
 struct leat_timer_roles_extension {

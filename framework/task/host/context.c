@@ -617,7 +617,8 @@ static int64_t host_stream_time(leat_context *context)
         time = watermark > time ? watermark : time;
     }
     time = time == NO_TIME && instance->task->work->origin != NULL ? instance->time_ms : time;
-    return time < 0 ? INT64_MIN : instance_time(instance, time);
+    return time < 0 ? INT64_MIN
+                    : larger(instance_time(instance, time), instance->closed.least_seen_ms);
 }
 static bool host_is_deletion(leat_context *context)
 {

@@ -13,6 +13,7 @@
  */
 #include "base/try.h"
 #include "task/task.h"
+#include "task/time/closed_time.h"
 
 #include <stdlib.h>
 
@@ -53,7 +54,8 @@ static enum status load_bound(struct instance *instance, bool *same, struct erro
 enum status task_read_grace(struct instance *instance, struct error *error)
 {
     bool same = false;
-    return load_bound(instance, &same, error);
+    TRY(load_bound(instance, &same, error));
+    return closed_time_load(instance, false, error);
 }
 
 /* Loads the instance's lower bound, and writes its entry if that has changed. */
@@ -81,6 +83,7 @@ enum status task_store_grace(struct task *task, struct error *error)
         struct instance *instance = &task->instances[i];
         if (node_times_is_saved(instance->graph_node) && instance->config->owner == NULL) {
             TRY(update_entry(instance, error));
+            TRY(closed_time_load(instance, true, error));
         }
     }
     return STATUS_OK;

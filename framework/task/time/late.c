@@ -252,7 +252,7 @@ static void append_needed_grace(struct buffer *text, const struct graph_node *no
     buffer_format(text, ", and %s would have kept it",
                   print_wait(node, limit, atomic_load(&own->grace_ms)).text);
     if (end && strcmp(limit, "params.grace") == 0) {
-        buffer_append_text(text, ", unless an earlier --close-windows had closed its window");
+        buffer_append_text(text, ", unless an earlier run had closed its window");
     }
 }
 

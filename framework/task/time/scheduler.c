@@ -22,6 +22,7 @@
 #include "task/failures/record_limits.h"
 #include "task/keyed/expiry.h"
 #include "task/keyed/keyed.h"
+#include "task/time/closed_time.h"
 #include "task/time/closing.h"
 #include "task/time/holds.h"
 #include "task/time/order.h"
@@ -437,6 +438,9 @@ static enum status call_timer(const struct due *due, const leat_timer *timer,
                 : LEAT_OK;
         task->work->firing = NULL;
         (void)task_leave(instance, returned);
+        if (timer->kind == LEAT_STREAM_TIME) {
+            closed_time_note_timer(instance, timer->time_ms);
+        }
         if (instance->graph_node->waiting.logs_timers && timer->kind == LEAT_STREAM_TIME) {
             task_sorter_log_timer(instance, timer);
         }

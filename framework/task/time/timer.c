@@ -76,6 +76,7 @@ void instance_forget_timers(struct instance *instance)
     instance->timers->next[LEAT_STREAM_TIME] = instance->timers->next[LEAT_WALL_TIME] =
         (struct next_timer){.time_ms = none ? INT64_MAX : INT64_MIN};
     instance->timers->last_ms = instance->timers->last_result_ms = INT64_MAX;
+    instance->closed.is_cached = false;
     instance->timers->next[TIMER_EXPIRY] =
         (struct next_timer){.time_ms = plugin_is_keyed(instance->plugin) ? INT64_MIN : INT64_MAX};
     instance->task->has_expiries |= plugin_is_keyed(instance->plugin);
