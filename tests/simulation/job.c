@@ -180,7 +180,9 @@ static void slow_down(const struct job *job)
 static void set_up(struct job *job, uint64_t seed, const char *directory, bool verbose)
 {
     bool of_tables = job_has_table_seed(seed);
-    job_case_init(&job->test, of_tables ? JOB_CASES_DIRECTORY "/tables" : JOB_CASES_DIRECTORY,
+    const char *others =
+        job_has_closing_seed(seed) ? JOB_CASES_DIRECTORY "/closing" : JOB_CASES_DIRECTORY;
+    job_case_init(&job->test, of_tables ? JOB_CASES_DIRECTORY "/tables" : others,
                   seed / JOB_SEED_STEP);
     struct random random;
     random_init(&random, seed);

@@ -17,9 +17,15 @@ static inline bool job_has_table_seed(uint64_t seed)
     return seed % JOB_SEED_STEP == 5;
 }
 
+/** Whether it runs one of jobs/closing/. These need a crash during closing. */
+static inline bool job_has_closing_seed(uint64_t seed)
+{
+    return seed % JOB_SEED_STEP == 9;
+}
+
 static inline bool job_has_seed(uint64_t seed)
 {
-    return seed % JOB_SEED_STEP == 1 || job_has_table_seed(seed);
+    return seed % JOB_SEED_STEP == 1 || job_has_table_seed(seed) || job_has_closing_seed(seed);
 }
 
 /** Runs the case of the seed in a folder below `directory`. It adds to the verdict of the seed's
