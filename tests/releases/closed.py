@@ -27,7 +27,8 @@ def make_topology(grace: str) -> dict[str, object]:
 
 
 def check_contents(job: Job) -> None:
-    assert dict(forms.entries(job, ".formats")).get(b"=closed/counted") == (START + MINUTE).to_bytes(8), "no closed time is stored"
+    closed = dict(forms.entries(job, ".formats")).get(b"=closed/counted")
+    assert closed == (START + MINUTE).to_bytes(8), "no closed time is stored"
     assert not forms.entries(job, "counted/windows"), "the node still has the bounds of its windows"
     manifest = json.loads((job.folder / "exported/manifest.json").read_text(encoding="utf-8"))
     listed = [len(task["watermarks"]) for state in manifest["states"] for task in state["tasks"]]
@@ -53,4 +54,5 @@ def check(release: Release) -> None:
         job.write(make_topology("1h"))
         produce(job, "sales", [("shop", {}, START + 2)])
         job.run("--close-windows")
-        compare(way, read(job, "results"), [("shop", {"count": 2}), *((key, {"ended": START + MINUTE, "n": int(key)}) for key in KEYS)])
+        minutes = [(key, {"ended": START + MINUTE, "n": int(key)}) for key in KEYS]
+        compare(way, read(job, "results"), [("shop", {"count": 2}), *minutes])
