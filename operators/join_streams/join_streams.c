@@ -201,13 +201,15 @@ static leat_status open_side(struct join_streams *join, leat_context *ctx,
     return look_for_singles(side, ctx);
 }
 
-static void declare_time(leat_context *ctx, bool inner, int64_t grace)
+static void declare_time(leat_context *ctx, bool inner, int64_t reach)
 {
     leat_declare_time(ctx, inner ? LEAT_TIME_EXPIRES : LEAT_TIME_RELEASES, 0);
-    leat_declare_timer_roles(ctx, (struct leat_timer_roles){.may_lag = inner,
-                                                            .first_late_output = LATE,
-                                                            .has_grace = true,
-                                                            .grace_ms = grace});
+    leat_declare_timer_roles(ctx,
+                             (struct leat_timer_roles){.may_lag = inner,
+                                                       .first_late_output = LATE,
+                                                       .has_grace = true,
+                                                       .grace_ms = joined_duration(ctx, "grace"),
+                                                       .reach_ms = reach});
 }
 
 /* ---- More partitions ---- */
@@ -303,8 +305,8 @@ static leat_status streams_init(leat_context *ctx, void **self)
     leat_declare_flags(ctx, LEAT_NODE_SHORT_VIEWS | LEAT_NODE_NO_CACHE);
     leat_declare_older_formats(ctx);
     const char *type = leat_param_string(ctx, "type");
-    declare_time(ctx, strcmp(type, "inner") == 0, joined_duration(ctx, "grace"));
     int64_t before = joined_duration(ctx, "before"), after = joined_duration(ctx, "after");
+    declare_time(ctx, strcmp(type, "inner") == 0, before > after ? before : after);
     if (!leat_param_given(ctx, "before") && !leat_param_given(ctx, "after")) {
         leat_demand(
             ctx,

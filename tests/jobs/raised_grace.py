@@ -2,11 +2,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """What has closed stays closed when a node's `grace` is raised, even if the node keeps no state of it."""
 import json
+import subprocess
 import unittest
 
 import harness
 
 TUMBLING = {"use": "aggregate", "from": "in", "params": {"window": "tumbling", "size": "100ms"}}
+HOPPING = TUMBLING | {"params": {"window": "hopping", "size": "200ms", "advance": "100ms"}}
 
 
 class RaisedGrace(harness.TestCase):
@@ -42,19 +44,58 @@ class RaisedGrace(harness.TestCase):
         self.assertEqual(self.values("late"), [{"at": 130}])
 
     def test_hopping_windows_after_the_end_of_the_input(self):
-        node = TUMBLING | {"params": {"window": "hopping", "size": "200ms", "advance": "100ms"}}
-        self.close_and_raise(node, [110, 120], "--close-windows")
+        self.close_and_raise(HOPPING, [110, 120], "--close-windows")
         self.send(130, 210, 310)
         self.job.run("--close-windows")
         self.assertEqual(self.values("out", "window_end", "count"), [(200, 2), (300, 2), (400, 2), (500, 1)])
         self.assertEqual(self.values("late"), [{"at": 130}])
 
+    def raise_and_lower(self, *times):
+        """The record at 210 is late for the first of its two windows."""
+        self.close_and_raise(HOPPING, [110, 120], "--close-windows")
+        self.send(210)
+        self.job.run()
+        self.write(HOPPING, "0ms")
+        self.send(*times)
+        self.job.run("--close-windows")
+        return self.values("out", "window_end", "count")
+
+    def test_grace_is_lowered_again(self):
+        self.assertEqual(self.raise_and_lower(), [(200, 2), (300, 2), (400, 1)])
+
+    def test_grace_is_lowered_again_and_a_later_window_closes(self):
+        self.assertEqual(self.raise_and_lower(710), [(200, 2), (300, 2), (400, 1), (800, 1), (900, 1)])
+
+    def test_grace_is_lowered_while_a_slow_partition_holds_a_window_open(self):
+        """The window up to 300 has ended for the record at 210, by the time of its partition. The next has not."""
+        def run_with(grace, partitions, results):
+            node = HOPPING | {"by": "at * 0", "params": HOPPING["params"] | {"grace": grace}}
+            self.job.write({"application": "raised", "sources": {"in": {"topic": "in", "idle": "1h"}}, "operators": {"n": node},
+                            "sinks": {"out": {"topic": "out", "from": "n"}, "late": {"topic": "late", "from": "n.late"}}})
+            self.job.create_topics(partitions=2)
+            self.job.produce("in", [{"key": "k", "value": {"at": ms}, "timestamp_ms": ms, "partition": partition}
+                                    for partition, times in enumerate(partitions) for ms in times])
+            process = self.job.start("run", stderr=subprocess.DEVNULL)
+            harness.wait_until(results, "the results")
+            process.terminate()
+            process.wait()
+
+        run_with("1s", [[1300, 210, 0], [650]], lambda: self.values("late"))
+        run_with("0ms", [[], [710, 900]], lambda: (900,) in self.values("out", "window_end"))
+        self.assertIn((400, 1), self.values("out", "window_end", "count"))
+
     def test_a_session(self):
         self.close_and_raise(TUMBLING | {"params": {"window": "session", "gap": "50ms"}}, [110, 130, 400])
-        self.send(120, 300)
+        self.send(120, 180, 300)
         self.job.run("--close-windows")
         self.assertEqual(self.values("out", "window_start", "count"), [(110, 2), (300, 1), (400, 1)])
-        self.assertEqual(self.values("late"), [{"at": 120}])
+        self.assertEqual(self.values("late"), [{"at": 120}, {"at": 180}])
+
+    def test_no_record_becomes_late_that_was_on_time_before(self):
+        self.close_and_raise(TUMBLING | {"params": {"window": "session", "gap": "50ms"}}, [110, 170])
+        self.job.produce("in", [{"key": "other", "value": {}, "timestamp_ms": 125}])
+        self.job.run("--close-windows")
+        self.assertEqual(self.values("out", "window_start", "count"), [(110, 1), (125, 1), (170, 1)])
 
     def test_the_ranks_of_a_window(self):
         node = {"use": "top_n", "from": "in", "params": {"order_by": ["at"], "limit": 1, "window_end": "at - at % 100 + 100"}}
@@ -68,10 +109,10 @@ class RaisedGrace(harness.TestCase):
         node = {"use": "join_streams", "from": {"left": "in", "right": "right"},
                 "params": {"type": "outer", "before": "10ms", "after": "10ms"}}
         self.close_and_raise(node, [110, 400])
-        self.send(105, topic="right")
+        self.send(105, 120, topic="right")
         self.job.run("--close-windows")
         self.assertEqual(self.values("out", "left", "right"), [({"at": 110}, None), ({"at": 400}, None)])
-        self.assertEqual(self.values("late"), [{"at": 105}])
+        self.assertEqual(self.values("late"), [{"at": 105}, {"at": 120}])
 
     def test_a_reset_opens_all_windows(self):
         self.close_and_raise(TUMBLING, [110, 120], "--close-windows")
@@ -81,6 +122,22 @@ class RaisedGrace(harness.TestCase):
         self.send(140)
         self.job.run("--close-windows")
         self.assertEqual(self.values("out", "window_end", "count"), [(200, 2), (200, 4)])
+
+    def test_a_reset_opens_the_windows_of_a_node_that_is_not_in_the_file(self):
+        other = TUMBLING | {"params": TUMBLING["params"] | {"grace": "1s"}}
+        self.write(TUMBLING, "1s", other=other)
+        self.job.create_topics(partitions=1)
+        self.send(110, 9000)
+        self.job.run("--close-windows")
+        self.job.write({"application": "raised", "sources": {"in": {"topic": "in"}}, "operators": {"other": other},
+                        "sinks": {"out": {"topic": "late", "from": "other.late"}}})
+        self.job.call("reset", "--to", "end", "--execute", "--accept-loss")
+        self.send(5000)
+        self.job.run()
+        self.write(TUMBLING, "1s", other=other)
+        self.send(4550)
+        self.job.run("--close-windows")
+        self.assertEqual(self.values("out", "window_end"), [(200,), (9100,), (4600,)])
 
 
 if __name__ == "__main__":

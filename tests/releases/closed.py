@@ -28,7 +28,7 @@ def make_topology(grace: str) -> dict[str, object]:
 
 def check_contents(job: Job) -> None:
     closed = dict(forms.entries(job, ".formats")).get(b"=closed/counted")
-    assert closed == (START + MINUTE).to_bytes(8), "no closed time is stored"
+    assert closed == (START + MINUTE).to_bytes(8) + bytes(8), "no closed time is stored"
     assert not forms.entries(job, "counted/windows"), "the node still has the bounds of its windows"
     manifest = json.loads((job.folder / "exported/manifest.json").read_text(encoding="utf-8"))
     listed = [len(task["watermarks"]) for state in manifest["states"] for task in state["tasks"]]

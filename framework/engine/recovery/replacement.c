@@ -154,7 +154,9 @@ static enum status merge(struct replacement *replacement, struct side *kept, str
             buffer_append(&replacement->from, key.data, key.size);
             return STATUS_OK;
         }
-        if (order != 0 || !bytes_equal(kept->value, own->value)) {
+        /* After a reset the data of removed nodes may stay, and so must their formats. */
+        bool stays = replacement->kept == NULL && table == FORMAT_TABLE && !task_is_time_bound(key);
+        if (!stays && (order != 0 || !bytes_equal(kept->value, own->value))) {
             TRY(task_put(task, table, key, order > 0 ? (struct bytes){0} : kept->value, error));
         }
         TRY(order >= 0 ? advance(own, error) : STATUS_OK);
@@ -168,9 +170,6 @@ enum status replacement_step(struct replacement *replacement, bool *done, struct
     struct task *task = replacement->task;
     TRY(task_begin_writing(task, error));
     for (; replacement->table < task->table_count; replacement->table++) {
-        if (replacement->kept == NULL && replacement->table == FORMAT_TABLE) {
-            continue; /* the data of removed nodes may stay, and so must their formats */
-        }
         AUTO(buffer_finish) struct buffer copy = {0};
         struct side kept = {0};
         struct side own = {.copy = &copy};

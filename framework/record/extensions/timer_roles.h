@@ -12,7 +12,7 @@
 
 #include "leat/operator.h"
 
-#define LEAT_TIMER_ROLES "leat.timer_roles/5"
+#define LEAT_TIMER_ROLES "leat.timer_roles/6"
 
 /** An id of 0 means that no timer has the role. */
 struct leat_timer_roles {
@@ -40,12 +40,15 @@ struct leat_timer_roles {
        is raised, the host keeps them closed (task/time/closed_time.h). */
     bool has_grace;
     int64_t grace_ms;
+    /* A record that could meet what a timer has closed is late at most this long after it. */
+    int64_t reach_ms;
 };
 
 struct leat_timer_roles_extension {
     void (*declare)(leat_context *, const struct leat_timer_roles *);
     int64_t (*fired_time)(leat_context *);
     void (*declare_user_timers)(leat_context *);
+    int64_t (*closed_time)(leat_context *);
 };
 
 /** In init, and by the parameters alone. Only `may_lag` may depend on the stores too. */
@@ -72,6 +75,14 @@ static inline int64_t leat_fired_time(leat_context *ctx)
 {
     const struct leat_timer_roles_extension *host = leat_extension(ctx, LEAT_TIMER_ROLES);
     return host != NULL ? host->fired_time(ctx) : -1;
+}
+
+/** The windows that end by this time closed before `grace` was raised, although the watermark says
+ *  otherwise. It is INT64_MIN if there are none. */
+static inline int64_t leat_closed_time(leat_context *ctx)
+{
+    const struct leat_timer_roles_extension *host = leat_extension(ctx, LEAT_TIMER_ROLES);
+    return host != NULL ? host->closed_time(ctx) : INT64_MIN;
 }
 
 #endif

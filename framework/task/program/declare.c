@@ -470,8 +470,15 @@ static int64_t fired_time(leat_context *context)
     return instance_time(instance, node_times_fired(instance->task->times, instance->node));
 }
 
+static int64_t closed_time(leat_context *context)
+{
+    const struct instance *instance = context->instance;
+    int64_t least_ms = instance->closed.least_seen_ms;
+    return least_ms > 0 ? least_ms - instance->graph_node->time_use.timers.grace_ms : INT64_MIN;
+}
+
 const struct leat_timer_roles_extension declare_timer_roles = {keep_timer_roles, fired_time,
-                                                               note_user_timers};
+                                                               note_user_timers, closed_time};
 
 /* Records a field that the operator uses, and how. */
 static void keep_field(leat_context *context, enum leat_field_use use, const char *name,

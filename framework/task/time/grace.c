@@ -12,16 +12,26 @@
  *  - The lower bound is never ahead of the node's watermark, so it makes no timer due early.
  */
 #include "base/try.h"
+#include "record/bytes.h"
 #include "task/task.h"
 #include "task/time/closed_time.h"
 
 #include <stdlib.h>
 
+#define EXTRA_GRACE_PREFIX "=grace/"
+
 enum { ENTRY_SIZE = 16 };
 
 static char *key_of(const struct instance *instance)
 {
-    return memory_format("=grace/%s", instance->graph_node->name);
+    return memory_format(EXTRA_GRACE_PREFIX "%s", instance->graph_node->name);
+}
+
+bool task_is_time_bound(struct bytes key)
+{
+    leat_bytes text = {key.data, key.size};
+    return leat_bytes_begin_with(text, EXTRA_GRACE_PREFIX) ||
+           leat_bytes_begin_with(text, CLOSED_TIME_PREFIX);
 }
 
 /* Sets instance->least_time_ms, the lower bound, from the stored entry, and raises the bound if the
@@ -39,8 +49,8 @@ static enum status load_bound(struct instance *instance, bool *same, struct erro
     int64_t extra_ms = stored ? (int64_t)get_u64(value.data) : 0;
     int64_t least_ms = stored ? (int64_t)get_u64((const uint8_t *)value.data + 8) : 0;
 
-    /* The bound is capped at the watermark, since `topology reset` clears the watermark but keeps
-       the entry. */
+    /* The bound is capped at the watermark, since `topology reset` of 0.6.0 cleared the
+       watermark but kept the entry. */
     int64_t watermark = larger(node_times_watermark(task->times, instance->node), 0);
     instance->least_time_ms = smaller(least_ms, watermark);
     if (instance->extra_grace_ms > extra_ms) {

@@ -20,6 +20,7 @@
 #include "pane_times.h"
 #include "record/bytes.h"
 #include "record/extensions/store_format.h"
+#include "record/extensions/timer_roles.h"
 
 #include <stdlib.h>
 
@@ -119,6 +120,14 @@ static int64_t first_unclosed(const struct windows *windows, struct bounds bound
     return end > bounds.closed ? end : pane_plus(windows, bounds.closed, windows->advance);
 }
 
+/* The first window from `end` on that ends after the timestamp. */
+static int64_t first_ending_after(const struct windows *windows, int64_t end, int64_t time)
+{
+    return pane_instant(windows, end) > time
+               ? end
+               : pane_plus(windows, pane_start(windows, time), windows->advance);
+}
+
 /* Sets a timer for the close of the window that ends at `end`, but not before `earliest`. */
 static leat_status set_timer(const struct windows *windows, leat_context *ctx, uint32_t id,
                              int64_t end, leat_bytes key, int64_t earliest)
@@ -168,13 +177,18 @@ leat_status closing_add_pane(const struct windows *windows, leat_context *ctx, i
     if (status != LEAT_OK || *late) {
         return status;
     }
-    int64_t end = first_unclosed(windows, bounds, pane_plus(windows, start, windows->advance));
-    if (pane_due_time(windows, end) > leat_stream_time(ctx)) {
+    int64_t end = pane_plus(windows, start, windows->advance);
+    end = first_unclosed(windows, bounds, first_ending_after(windows, end, leat_closed_time(ctx)));
+    int64_t now = leat_stream_time(ctx);
+    if (pane_due_time(windows, end) > now) {
         return schedule(windows, ctx, bounds, end, INT64_MIN);
     }
     /* The window has ended for this record, but another partition of the source may still bring
-       records for it. The window's timer decides that. */
+       records for it. The window's timer decides that. The record's first open window waits in
+       any case. */
     TRY(set_timer(windows, ctx, PANE_TIMER_WINDOW, end, (leat_bytes){0}, INT64_MIN));
+    end = first_unclosed(windows, bounds, first_ending_after(windows, end, now - windows->grace));
+    bounds.next = end < bounds.next ? end : bounds.next;
     return save_bounds(windows, ctx, bounds);
 }
 
