@@ -175,7 +175,8 @@ enum status online_check(const struct program *program, struct error_list *mista
     struct broker *broker = NULL;
     struct prepared_topics topics = {0};
     TRY(settings_open_broker(program->config, SETTINGS_READ, &broker, error));
-    enum status status = replicas_check(broker, program->graph, error);
+    enum status status = replicas_await_check(
+        broker, program->graph, settings_connect_timeout(program->config, SETTINGS_READ), error);
     if (status == STATUS_OK) {
         status = prepare_survey(program, broker, (struct change_options){0}, &topics, error);
     }

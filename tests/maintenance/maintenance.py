@@ -55,8 +55,9 @@ class Events:
             log = (self.job.folder / f"{name}.log").read_text()
             expect(status["stalled_ms"] > 0 and re.search(cause, status["summary"]), f"{name}: {status['summary']}")
             expect(re.search(f"stalled for .*{cause}", log), f"the log of {name} does not name the stall")
-        checked = self.job.call("check", "--online", code=1)
-        expect(re.search(cause, checked.stderr), checked.stderr)
+        for _ in range(8):  # A new client may try the missing node first.
+            checked = self.job.call("check", "--online", code=1)
+            expect(re.search(cause, checked.stderr), checked.stderr)
         self.cluster.up()
         self.cluster.configure("lines", "min.insync.replicas", "2")
 

@@ -9,5 +9,8 @@
 /** Returns STATUS_FATAL, and names the partition, if there is one. Otherwise `error` stays as it
  *  is, also if the broker does not answer. */
 enum status replicas_check(struct broker *broker, const struct graph *graph, struct error *error);
+/** Does the same, but asks again for so long. It returns STATUS_RETRY if no answer has come. */
+enum status replicas_await_check(struct broker *broker, const struct graph *graph,
+                                 int64_t patience_ms, struct error *error);
 
 #endif

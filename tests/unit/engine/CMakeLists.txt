@@ -7,6 +7,7 @@ leat_add_test(start_guards SOURCES ../support/test_folder.c LINK test_support le
 leat_add_test(changelog LINK leat_engine)
 leat_add_test(offset_metadata LINK leat_engine)
 leat_add_test(merge LINK leat_engine)
+leat_add_test(replicas LINK leat_engine)
 leat_add_test(placement_policy LINK leat_engine)
 leat_add_test(placement_table LINK leat_engine)
 leat_add_test(time LINK leat_engine)
