@@ -10,6 +10,8 @@ static int unanswered;
 static enum status check_replicas(struct broker *broker, const char *topic, bool written,
                                   struct error *error)
 {
+    (void)broker;
+    (void)written;
     return unanswered-- > 0 ? error_set(error, STATUS_RETRY, ERROR_NO_BROKER, "no answer")
                             : error_set(error, STATUS_FATAL, ERROR_NO_BROKER, "%s is down", topic);
 }
