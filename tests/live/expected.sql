@@ -12,11 +12,12 @@ SELECT place, product, cents, from_ms,
             ELSE 'reinserted' END AS kind
 FROM changes WINDOW same_product AS (PARTITION BY product ORDER BY place);
 CREATE INDEX by_product ON versions (product, from_ms, place);
-CREATE INDEX by_place ON versions (place);
 
 CREATE TABLE found AS
 SELECT orders.*, (SELECT max(place) FROM versions WHERE product = orders.product AND from_ms <= placed_ms) AS place
 FROM orders WHERE placed_ms < :cutoff_ms;
+-- If this index came earlier, PostgreSQL would scan it backwards for each order.
+CREATE INDEX by_place ON versions (place);
 CREATE TABLE priced AS
 SELECT customer, found.product, placed_ms, coalesce(cents, 0) AS cents, kind FROM found LEFT JOIN versions USING (place);
 
