@@ -1122,6 +1122,23 @@ static leat_status expire(struct join_streams *join, leat_context *ctx, uint32_t
     return status == LEAT_OK ? leat_remove(side->held, place) : status;
 }
 
+static leat_status expire_single(struct join_streams *join, leat_context *ctx, uint32_t input,
+                                 const leat_timer *timer)
+{
+    leat_bytes place = stored_after(timer->key, 1), rest = place, stored;
+    struct block_item item = {0};
+    leat_status status = leat_get(join->sides[input].held, place, &stored);
+    if (status != LEAT_OK) {
+        return status == LEAT_NOT_FOUND ? LEAT_OK : status;
+    }
+    if (take_place(ctx, &rest, &item) && deadline(join, input, item.time) > timer->time_ms) {
+        /* The parameters have grown since the timer was set. */
+        return leat_timer_set(ctx, LEAT_STREAM_TIME, 0, deadline(join, input, item.time),
+                              timer->key);
+    }
+    return expire(join, ctx, input, place, stored);
+}
+
 static leat_status expire_slice(struct join_streams *join, leat_context *ctx, uint32_t input,
                                 const leat_timer *timer)
 {
@@ -1206,12 +1223,7 @@ static leat_status streams_timer(void *self, leat_context *ctx, const leat_timer
     if (*head >= SLICE_FLAG) {
         return expire_slice(join, ctx, *head - SLICE_FLAG, timer);
     }
-    leat_bytes place = {head + 1, timer->key.size - 1}, stored;
-    leat_status status = leat_get(join->sides[*head].held, place, &stored);
-    if (status != LEAT_OK) {
-        return status == LEAT_NOT_FOUND ? LEAT_OK : status;
-    }
-    return expire(join, ctx, *head, place, stored);
+    return expire_single(join, ctx, *head, timer);
 }
 
 static const leat_param params[] = {

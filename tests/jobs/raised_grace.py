@@ -114,6 +114,35 @@ class RaisedGrace(harness.TestCase):
         self.assertEqual(self.values("out", "left", "right"), [({"at": 110}, None), ({"at": 400}, None)])
         self.assertEqual(self.values("late"), [{"at": 105}, {"at": 120}])
 
+    def test_a_record_that_waits_in_a_join_waits_longer(self):
+        """An inner join gives a record a timer of its own only if it is too large for a block."""
+        for kind, padding in ("left", ""), ("outer", ""), ("inner", "x" * 40000):
+            with self.subTest(kind), harness.Job() as self.job:
+                node = {"use": "join_streams", "from": {"left": "in", "right": "right"},
+                        "params": {"type": kind, "after": "100ms"}}
+                self.write(node, "0ms")
+                self.job.create_topics(partitions=1)
+                self.job.produce("in", [{"key": "k", "value": {"at": 1000, "padding": padding}, "timestamp_ms": 1000}])
+                self.job.run()
+                self.write(node, "1s")
+                self.send(1500, 1050, topic="right")
+                self.job.run("--close-windows")
+                self.assertEqual([right for left, right in self.values("out", "left", "right") if left], [{"at": 1050}])
+
+    def test_a_session_that_a_record_has_closed_while_the_timers_lagged(self):
+        """The sessions of the other keys end together, so that the timer of the key "k" is still waiting at 1520."""
+        node = TUMBLING | {"params": {"window": "session", "gap": "50ms", "emit": "update", "window_key": False}}
+        self.write(node, "0ms")
+        self.job.create_topics(partitions=1)
+        records = [(f"other {n}", 1000) for n in range(5000)]
+        records += [("k", ms) for ms in range(1010, 1500, 40)] + [("z", 1900), ("k", 1520)]
+        self.job.produce("in", [{"key": key, "value": {"at": ms}, "timestamp_ms": ms} for key, ms in records])
+        self.job.run()
+        self.write(node, "1s")
+        self.send(1300)
+        self.job.run()
+        self.assertEqual(self.values("late"), [{"at": 1520}, {"at": 1300}])
+
     def test_a_reset_opens_all_windows(self):
         self.close_and_raise(TUMBLING, [110, 120], "--close-windows")
         self.send(130)

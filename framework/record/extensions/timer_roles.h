@@ -49,6 +49,7 @@ struct leat_timer_roles_extension {
     int64_t (*fired_time)(leat_context *);
     void (*declare_user_timers)(leat_context *);
     int64_t (*closed_time)(leat_context *);
+    void (*note_timer)(leat_context *, int64_t time_ms);
 };
 
 /** In init, and by the parameters alone. Only `may_lag` may depend on the stores too. */
@@ -75,6 +76,16 @@ static inline int64_t leat_fired_time(leat_context *ctx)
 {
     const struct leat_timer_roles_extension *host = leat_extension(ctx, LEAT_TIMER_ROLES);
     return host != NULL ? host->fired_time(ctx) : -1;
+}
+
+/** In `process`: the node has itself done the work of a timer that lags. What that has closed stays
+ *  closed if `grace` is raised. */
+static inline void leat_note_timer(leat_context *ctx, int64_t time_ms)
+{
+    const struct leat_timer_roles_extension *host = leat_extension(ctx, LEAT_TIMER_ROLES);
+    if (host != NULL) {
+        host->note_timer(ctx, time_ms);
+    }
 }
 
 /** The windows that end by this time closed before `grace` was raised, although the watermark says

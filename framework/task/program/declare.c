@@ -16,6 +16,7 @@
 #include "record/extensions/notes.h"
 #include "task/stores/kept_signatures.h"
 #include "task/task.h"
+#include "task/time/closed_time.h"
 #include "task/time/late_records.h"
 #include "task/warnings/guards.h"
 #include "task/work.h"
@@ -477,8 +478,13 @@ static int64_t closed_time(leat_context *context)
     return least_ms > 0 ? least_ms - instance->graph_node->time_use.timers.grace_ms : INT64_MIN;
 }
 
-const struct leat_timer_roles_extension declare_timer_roles = {keep_timer_roles, fired_time,
-                                                               note_user_timers, closed_time};
+static void note_timer(leat_context *context, int64_t time_ms)
+{
+    closed_time_note_timer(context->instance, time_ms);
+}
+
+const struct leat_timer_roles_extension declare_timer_roles = {
+    keep_timer_roles, fired_time, note_user_timers, closed_time, note_timer};
 
 /* Records a field that the operator uses, and how. */
 static void keep_field(leat_context *context, enum leat_field_use use, const char *name,

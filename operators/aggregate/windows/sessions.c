@@ -67,6 +67,7 @@ static leat_status find_open(const struct windows *windows, leat_context *ctx,
                                       windows_key(ctx, arrivals->record->key, joined->starts[i])};
         TRY(session_timer(windows, ctx, &timer));
     }
+    leat_note_timer(ctx, leat_fired_time(ctx));
     return find(windows, ctx, arrivals, joined);
 }
 
