@@ -8,6 +8,7 @@ target_link_libraries(broker_tool PRIVATE leat_flags leat_broker)
 set_target_properties(broker_tool PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/tests")
 leat_add_script_test(engine_assignment LABEL engine COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/assignment.py" Topic Instances)
 leat_add_script_test(engine_assignment_changes LABEL engine prove COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/assignment.py" Changes)
+leat_add_script_test(engine_changing_grace LABEL engine prove COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/changing_grace.py")
 leat_add_script_test(engine_tombstone_order LABEL engine
     COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/tombstone_order.py" Places Deletions Delays Refusals)
 leat_add_script_test(engine_tombstone_volume LABEL engine prove
